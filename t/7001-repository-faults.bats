@@ -113,6 +113,14 @@ versions() { # PREFIX: the keys in the first page of versions
 	curl -s "http://127.0.0.1:$(<"$FAKE/port")/test/?versions&prefix=$1" | grep -oP '(?<=<Key>)[^<]*' | xargs
 }
 
+marked() { # the keys whose newest version is a delete marker
+	local page after=
+	while page=$(curl -s "http://127.0.0.1:$(<"$FAKE/port")/test/?versions&key-marker=$after") && [[ $page == *'<Key>'* ]]; do
+		grep -oP '<DeleteMarker><Key>\K[^<]*(?=</Key><VersionId>[^<]*</VersionId><IsLatest>true)' <<<"$page" || :
+		after=$(grep -oP '(?<=<Key>)[^<]*' <<<"$page" | tail -n 1)
+	done
+}
+
 @test "repository: in a versioned bucket a deleted object leaves no version and no marker, unless it was damaged" {
 	fake_does versions
 	run -0 repo put x x2 <<<one
@@ -137,11 +145,7 @@ versions() { # PREFIX: the keys in the first page of versions
 	done
 	run -0 repo list
 	assert_output '4 b'
-	run -0 repo deleted ''
-	assert_output $'a\nc\nd'
-	fake_does '501 NotImplemented'
-	run -0 repo deleted ''
-	assert_output ''
+	assert_equal "$(marked)" $'a\nc\nd'
 }
 
 @test "repository: probe refuses a server that overwrites objects" {
@@ -232,7 +236,7 @@ versions() { # PREFIX: the keys in the first page of versions
 		run -0 repo probe
 		assert_output --partial 'the bucket keeps the versions'
 	done
-	assert_equal "$(repo deleted '' | wc -l)" 1
+	assert_equal "$(marked | wc -l)" 1
 	assert_equal "$(repo list)" '5 probe/kept-versions'
 	# The same holds for probes that fail, as on Ceph, which overwrites in a versioned bucket.
 	repo discard probe/kept-versions
@@ -240,7 +244,7 @@ versions() { # PREFIX: the keys in the first page of versions
 	for _ in 1 2 3; do
 		run -$FAILED repo probe
 	done
-	assert_equal "$(repo deleted '' | wc -l)" 2
+	assert_equal "$(marked | wc -l)" 2
 }
 
 @test "repository: pages that come twice or empty change no list" {

@@ -1,9 +1,8 @@
 /* ddb-archive prune: deletes what no restore and no backup needs any more. */
 #include "cmd.h"
-#include "keys/key_rewrite.h"
 #include "prune/prune.h"
+#include "run/job.h"
 #include "timeline/review.h"
-#include "timeline/succession.h"
 #include "timeline/timeline.h"
 
 int cmd_prune(int argc, char **argv)
@@ -21,6 +20,8 @@ int cmd_prune(int argc, char **argv)
 		         &prune.max_bytes, 1, 1ull << 50),
 		OPT_U64(0, "max-delete", "N", "delete at most N objects", &prune.max_delete, 1, UINT64_MAX),
 		OPT_FLAG(0, "trust-clock", "the clock is right, although it has leapt ahead", &prune.trust_clock),
+		OPT_STR(0, "delete-backup", "ARN", "also delete this backup; this works in a full bucket",
+		        &prune.delete_backup),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -35,17 +36,14 @@ int cmd_prune(int argc, char **argv)
 	struct archive a;
 
 	prune.quiet = o.quiet;
+	prune.is_routine = job_is_child();
 	code = timeline_enter(&a, &o);
 	if (code == 0)
 		code = cron_begin(&cron, &a, "prune", CRON_DELETE, &when);
 	if (code == 0 && !prune.dry_run)
 		code = review_await_erasure(&a, &cron);
-	if (code == 0 && !prune.dry_run)
-		code = succession_erase_hidden(&a);
 	if (code == 0)
 		code = prune_run(&a, &cron, &prune, argv + i, (size_t)(argc - i));
-	if (code == 0 && !prune.dry_run && i == argc)
-		code = key_rewrite_small(&a, &cron);
 	code = cron_end(&cron, code);
 	timeline_close(&a);
 	return code;

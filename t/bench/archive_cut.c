@@ -38,12 +38,11 @@ static int take_log(const struct segment_log *log, uint64_t from, struct buf *al
 static int merge(const struct segment_log *log)
 {
 	struct cron cron = { .mutex = PTHREAD_MUTEX_INITIALIZER, .stop.fd = -1, .lock = -1 };
-	struct retention all = { &(struct retention_range){ .group = log->group }, 1 };
 	struct inventory i;
 	int code = inventory_read(log->a, log->table, &i);
 
 	if (code == 0)
-		code = merge_table(log->a, &(struct erase){ &cron, UINT64_MAX }, &i, &all);
+		code = merge_table(log->a, &cron, &i, &(struct row_list){ .n = 0 });
 	inventory_fini(&i);
 	return code;
 }

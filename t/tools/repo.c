@@ -4,7 +4,6 @@
  *             [--notes DIR] [--retry TIME] URL COMMAND
  *   put NAME...                     each with what stdin holds; says "put NAME" after each
  *   get NAME | delete NAME | discard NAME | probe
- *   deleted PREFIX                  a line for each deleted object that has versions
  *   part NAME FROM N                N bytes of it
  *   list [PREFIX [AFTER]]           a line each: bytes and name
  *   first PREFIX N                  the first N such lines in the storage's own order, with "cold" after a cold object
@@ -86,17 +85,11 @@ static bool print(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-static bool print_name(void *arg, const char *name)
-{
-	(void)arg;
-	puts(name);
-	return true;
-}
-
 static bool print_folder(void *arg, const char *name, uint64_t bytes)
 {
-	(void)bytes;
-	return print_name(arg, name);
+	(void)arg, (void)bytes;
+	puts(name);
+	return true;
 }
 
 struct some {
@@ -146,8 +139,6 @@ int main(int argc, char **argv)
 		result = repo_delete(r, names[0]);
 	else if (strcmp(command, "discard") == 0 && n == 1)
 		result = repo_discard(r, names[0]);
-	else if (strcmp(command, "deleted") == 0 && n == 1)
-		result = repo_list_deleted(r, names[0], print_name, NULL);
 	else if (strcmp(command, "probe") == 0 && n == 0)
 		result = repo_probe(r, REPO_PROBE_RULES, &note);
 	else if (strcmp(command, "list") == 0 && n <= 2)

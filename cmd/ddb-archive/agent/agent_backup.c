@@ -4,6 +4,7 @@
 #include "base/exit.h"
 #include "data/attr.h"
 #include "data/namespace.h"
+#include "folder/folder.h"
 #include "format/backup.h"
 #include "format/job_notice.h"
 #include "format/object.h"
@@ -147,6 +148,11 @@ static void delete_backup(struct agent_request *q)
 	code = predecessor_is_view(&of) ? 0 : review_may_erase(q->a, &may_erase);
 	if (code == 0)
 		code = may_erase ? backup_delete(q->a, q->id) : backup_hide(q->a, of.id, q->id);
+	if (code != 0 && folder_is_full(q->a))
+		archive_error(q->a, code,
+		              "the archive's repository is full, so the deletion cannot be recorded; on a host of the "
+		              "cluster, run `ddb-archive prune --delete-backup %s`",
+		              q->id);
 	if (code != 0) {
 		agent_fail(q, code);
 		return;

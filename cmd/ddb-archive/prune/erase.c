@@ -1,42 +1,62 @@
 #include "prune/erase.h"
 
-#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/exit.h"
+#include "base/mem.h"
 #include "format/workers.h"
 
 #define BATCH_MAX 256 /* between two looks for SIGTERM */
 #define AT_ONCE 32
 
-size_t erase_allow(struct erase *e, size_t n)
-{
-	uint64_t left = atomic_load(&e->left);
+struct batch {
+	const struct row_list *objects;
+	size_t first;
+};
 
-	if (cron_must_stop(e->cron))
-		return 0;
-	while (!atomic_compare_exchange_weak(&e->left, &left, left - MIN(left, n)))
-		;
-	return MIN(left, n);
-}
-
+/* A key that may not delete is no failure of the repository, so it must not reach `ddb status` as one. */
 static int delete_one(struct archive *own, size_t i, void *arg)
 {
-	char **name = arg;
+	const struct batch *b = arg;
+	char *name = mem_fmt("%s/%s", own->id, row_list_at(b->objects, b->first + i).key);
+	enum repo_result r = repo_delete(own->repo, name);
+	int code = r == REPO_OK ? 0 : r == REPO_REFUSED ? DDB_EXIT_REFUSED : archive_failed(own, name, r);
 
-	return archive_delete(own, name[i]);
+	if (r == REPO_REFUSED)
+		archive_pass_why(own, repo_why(own->repo));
+	free(name);
+	return code;
 }
 
-int erase_objects(struct archive *a, struct erase *e, char **name, size_t n, size_t *done)
+/* The first object of a run is deleted alone, so a rejection costs one request. */
+static size_t batch_size(struct erase *e, size_t wanted)
 {
-	while (*done < n) {
-		size_t batch = erase_allow(e, MIN(n - *done, BATCH_MAX));
-		int code = batch > 0 ? workers_run(a, batch, AT_ONCE, delete_one, name + *done) : DDB_EXIT_INCOMPLETE;
+	if (e->rejection[0] != '\0' || cron_must_stop(e->cron))
+		return 0;
+	return MIN(MIN(wanted, e->left), e->done.n > 0 ? BATCH_MAX : 1);
+}
 
-		if (code != 0)
-			return code;
-		*done += batch;
-		cron_meter(e->cron, "objects", *done, n);
+int erase_objects(struct archive *a, struct erase *e, const struct row_list *objects)
+{
+	struct batch b = { objects, 0 };
+	int code = 0;
+
+	for (size_t n; (n = batch_size(e, objects->n - b.first)) > 0; e->left -= n) {
+		if ((code = workers_run(a, n, AT_ONCE, delete_one, &b)) != 0)
+			break;
+		for (size_t end = b.first + n; b.first < end; b.first++) {
+			struct manifest_row object = row_list_at(objects, b.first);
+
+			row_list_put(&e->done, &object);
+		}
+		cron_meter(e->cron, "objects", b.first, objects->n);
 	}
+	for (; b.first < objects->n; b.first++, e->stayed++)
+		e->stayed_bytes += row_list_at(objects, b.first).bytes;
+	if (code != DDB_EXIT_REFUSED)
+		return code;
+	snprintf(e->rejection, sizeof e->rejection, "%s", a->why);
 	return 0;
 }

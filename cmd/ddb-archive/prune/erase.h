@@ -1,22 +1,24 @@
-/*
- * erase: deletes objects concurrently, within the limits of one run of prune.  It is thread-safe.
- */
+/* erase: deletes objects concurrently, within the limits of one run of prune. */
 #ifndef ARCHIVE_PRUNE_ERASE_H
 #define ARCHIVE_PRUNE_ERASE_H
 
+#include "manifest/row_list.h"
 #include "run/cron.h"
 
 struct erase {
 	struct cron *cron;
-	_Atomic uint64_t left; /* how many objects may still be deleted */
+	uint64_t left;        /* how many objects may still be deleted */
+	struct row_list done; /* the objects that were deleted.  The caller frees it */
+
+	/* What has stayed, because the run had to stop or the storage has rejected a deletion. */
+	uint64_t stayed, stayed_bytes;
+	char rejection[ARCHIVE_WHY_MAX]; /* empty: there was none */
 };
 
-/* How many of n objects may be deleted; they count as deleted from now on.  0 if the run must stop. */
-size_t erase_allow(struct erase *e, size_t n);
 /*
- * Delete name[*done] to name[n - 1] in any order, and advance *done.  Returns 0, DDB_EXIT_INCOMPLETE without logging
- * if the run must stop, or another exit code after logging why.
+ * Delete these objects.  Each key is a name within the folder a->id.  It is no failure if some have to stay; the caller
+ * reports that at the end of the run.  Returns 0, or an exit code after logging why.
  */
-int erase_objects(struct archive *a, struct erase *e, char **name, size_t n, size_t *done);
+int erase_objects(struct archive *a, struct erase *e, const struct row_list *objects);
 
 #endif

@@ -1,239 +1,267 @@
 #include "prune/merge.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
-#include "format/chain.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "folder/upload.h"
+#include "format/object.h"
+#include "prune/sweep.h"
 
-#define SMALL_BYTES (64u << 10) /* of a segment as it is stored */
-#define FULL_BYTES (4u << 20)   /* of the entries of a merged segment */
-#define UNFIT_MAX 32            /* between two snapshots; more show that two chains overlap there */
+#define SMALL_BYTES (64u << 10)  /* of a segment as it is stored */
+#define FULL_BYTES (4u << 20)    /* of the entries of a merged segment */
+#define INLINE_BYTES (16u << 10) /* the same for one without an object */
+#define UNFIT_MAX 32             /* among the candidates; more show that two chains of format 1 overlap there */
 
-struct merge { /* of one partition */
-	struct segment_log log;
-	struct erase *erase;
-	const struct inventory_group *g;
-	const struct retention *keep;
-
-	/* The run that is being collected: */
-	const struct segment *run;
+struct run { /* consecutive segments */
+	const struct segment *v;
 	size_t n;
-	struct buf entries;
-	struct buf first, last, sum; /* the heads of its first and last segment, and the checksum of the last */
 };
 
-/* --- deleting ----------------------------------------------------------------------------------------------------- */
+struct merge {
+	struct segment_log log;
+	struct cron *cron;
+	const struct row_list *expiring;
+	struct row_list staged; /* the merged segments */
+	struct run *replaced;   /* what each of them replaces */
+	size_t replaceds;
 
-/* A merged segment is absent if another prune has deleted it. */
-static int check_merged(const struct merge *m, const struct segment *merged, bool *sound)
+	/* The run that is being collected: */
+	struct run run;
+	uint64_t key_id;
+	struct buf entries, first, last; /* first, last: the heads of these segments */
+};
+
+/* --- the commit --------------------------------------------------------------------------------------------------- */
+
+static bool is_same_row(const struct manifest_row *x, const struct manifest_row *y)
 {
-	char *name = segment_name(&m->log, merged);
-	struct buf raw = { 0 }, entries = { 0 };
-	enum repo_result r = repo_get(m->log.a->repo, name, &raw);
-	int code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(m->log.a, name, r);
-	struct bytes head;
-
-	*sound = r == REPO_OK && object_open(buf_view(&raw), &head, &entries) &&
-	         segment_has_head(&m->log, merged, head) && chain_entries_match(head, buf_view(&entries));
-	if (code == 0 && r != REPO_ABSENT && !*sound)
-		log_warn("prune: %s is damaged, so the segments that it replaces stay; run `ddb-archive mend`", name);
-	buf_fini(&raw);
-	buf_fini(&entries);
-	free(name);
-	return code;
+	if (strcmp(x->key, y->key) != 0 || !bytes_eq(x->head, y->head))
+		return false;
+	return x->object != NULL && y->object != NULL ? strcmp(x->object, y->object) == 0 : x->object == y->object;
 }
 
-static int delete_superseded(const struct merge *m, const struct segment *merged, const struct segment *v, size_t n)
+/* Another prune, a repair or a rewrite may have changed the rows.  The upload is then left to the sweep. */
+static int replace_run(struct archive *a, const struct merge *m, struct run run)
 {
-	size_t done = 0;
-	char **name;
-	bool sound;
-	int code = check_merged(m, merged, &sound);
+	struct rows r = rows_begin(a, "%s", "");
+	struct manifest_row merged;
+	size_t same = 0;
+	int code;
 
-	if (code != 0 || !sound)
+	rows_start_at(&r, "%s", run.v->row.key);
+	while (same < run.n && rows_next(&r) && is_same_row(&r.row, &run.v[same].row))
+		same++;
+	code = rows_end(&r);
+	if (code != 0 || same < run.n || !row_list_find(&m->staged, run.v->row.key, &merged))
 		return code;
-	name = mem_new(n * sizeof *name);
-	for (size_t k = 0; k < n; k++)
-		name[k] = segment_name(&m->log, &v[k]);
-	code = erase_objects(m->log.a, m->erase, name, n, &done);
-	for (size_t k = 0; k < n; k++)
-		free(name[k]);
-	free(name);
-	return code;
+	for (size_t k = 0; k < run.n && code == 0; k++)
+		code = sweep_expire(a, &run.v[k].row, clock_wall_us(), true);
+	return code != 0 ? code : merged.object != NULL ? upload_enter(a, &merged) : rows_put(a, &merged);
 }
 
-/* A merge that was killed, a second merge, or a writer that was behind has left these. */
-static int delete_leftovers(const struct merge *m)
+static int replace_runs(struct archive *a, void *arg)
 {
-	const struct segment *v = m->g->segment + m->g->segments;
-	size_t left = m->g->superseded;
+	const struct merge *m = arg;
 	int code = 0;
 
-	for (size_t s = 0; s < m->g->segments && code == 0; s++) {
-		size_t n = 0;
-
-		while (n < left && segment_is_within(&v[n], &m->g->segment[s]))
-			n++;
-		if (n > 0)
-			code = delete_superseded(m, &m->g->segment[s], v, n);
-		v += n;
-		left -= n;
-	}
+	for (size_t k = 0; k < m->replaceds && code == 0; k++)
+		code = replace_run(a, m, m->replaced[k]);
 	return code;
 }
 
 /* --- a run -------------------------------------------------------------------------------------------------------- */
 
-static void copy_attributes(struct item_build *to, struct bytes from, const char *const *names)
+static void build_head(const struct merge *m, struct item_build *head)
 {
-	for (; *names != NULL; names++)
-		attr_copy(to, from, *names);
+	static const char *const of_first[] = { "First", "FirstTime" }, *const of_last[] = { "Last", "LastTime",
+		                                                                             "Whole", "Quiet" };
+
+	item_build_item(head);
+	attr_put_u64(head, "Table", m->log.table);
+	attr_put_u64(head, "Group", m->log.group);
+	for (size_t k = 0; k < ARRAY_LEN(of_first); k++)
+		attr_copy(head, buf_view(&m->first), of_first[k]);
+	for (size_t k = 0; k < ARRAY_LEN(of_last); k++)
+		attr_copy(head, buf_view(&m->last), of_last[k]);
+	if (m->run.v->row.object == NULL)
+		item_build_name(head, BYTES_LIT("Entries")), item_build_b(head, buf_view(&m->entries));
+	item_build_close(head);
 }
 
-static int put_merged(const struct merge *m, const struct segment *merged)
+/* The object is read back, because it is about to become the only copy of these entries. */
+static int upload_run(struct merge *m, const struct item_build *head)
 {
-	static const char *const of_first[] = { "Table", "Group", "First", "FirstTime", "Before", NULL };
-	static const char *const of_last[] = { "Last", "LastTime", "Whole", "Number", "Quiet", NULL };
-	char *name = segment_name(&m->log, merged);
-	struct item_build head;
+	const char *key = m->run.v->row.key;
+	struct manifest_row row;
+	struct buf raw = { 0 };
 	enum repo_result r;
 	int code;
 
-	item_build_init(&head);
-	item_build_item(&head);
-	copy_attributes(&head, buf_view(&m->first), of_first);
-	copy_attributes(&head, buf_view(&m->last), of_last);
-	item_build_name(&head, BYTES_LIT("LastSum")), item_build_b(&head, buf_view(&m->sum));
-	r = archive_put(m->log.a, name, &head, buf_view(&m->entries));
-	code = r == REPO_OK || r == REPO_EXISTS ? 0 : archive_failed(m->log.a, name, r);
-	free(name);
+	object_make_as(OBJECT_ZSTD, head, buf_view(&m->entries), &raw);
+	code = upload_store(m->log.a, &(struct upload){ key, item_build_view(head), buf_view(&raw), m->key_id },
+	                    &m->staged);
+	if (code == 0 && row_list_find(&m->staged, key, &row) && (r = upload_get(m->log.a, &row, &raw)) != REPO_OK)
+		code = archive_failed(m->log.a, row.object, r);
+	buf_fini(&raw);
 	return code;
 }
 
-static int merge_run(const struct merge *m)
+static bool is_full(const struct merge *m)
 {
-	struct segment merged = { .first = m->run->first, .last = attr_number(buf_view(&m->last), "Last") };
-	int code = put_merged(m, &merged);
-
-	if (code != 0)
-		return code;
-	log_info("partition %" PRIu64 ": merged %zu segments", m->log.group, m->n);
-	return delete_superseded(m, &merged, m->run, m->n);
+	return m->run.n > 1 && m->entries.n >= (m->run.v->row.object != NULL ? FULL_BYTES : INLINE_BYTES);
 }
 
 static int end_run(struct merge *m)
 {
-	int code = m->n >= MERGE_SEGMENTS_MIN || m->entries.n >= FULL_BYTES ? merge_run(m) : 0;
+	struct item_build head;
+	int code = 0;
 
-	m->n = 0;
+	item_build_init(&head);
+	if (m->run.n >= MERGE_SEGMENTS_MIN || is_full(m)) {
+		build_head(m, &head);
+		if (m->run.v->row.object != NULL)
+			code = upload_run(m, &head);
+		else
+			row_list_put(&m->staged,
+			             &(struct manifest_row){ m->run.v->row.key, .head = item_build_view(&head) });
+		log_info("partition %" PRIu64 ": merging %zu segments", m->log.group, m->run.n);
+		MEM_PUSH(m->replaced, m->replaceds, m->run);
+	}
+	m->run.n = 0;
 	buf_clear(&m->entries);
+	item_build_fini(&head);
 	return code;
 }
 
-/* A segment that does not continue the run begins a new one, so that verify still sees the break. */
-static int add_to_run(struct merge *m, const struct segment *s, struct bytes raw, struct bytes head,
-                      struct bytes entries)
+/* The row of a segment from format 1 does not have the id of its key.  Returns KEYRING_UNKNOWN if nothing tells it. */
+static uint64_t key_of(const struct merge *m, const struct segment_reader *r)
 {
-	int code = bytes_eq(object_bytes(head, "Before"), buf_view(&m->sum)) ? 0 : end_run(m);
+	struct repo *repo = m->log.a->repo;
+	uint64_t key_id = r->segment.row.key_id;
 
-	if (m->n++ == 0) {
-		m->run = s;
-		buf_set(&m->first, head);
+	if (key_id != KEYRING_UNKNOWN)
+		return key_id;
+	if (r->segment.row.bytes == r->raw.n)
+		return KEYRING_NONE;
+	if (repo_key_at(repo, 1) == KEYRING_NONE)
+		return repo_key(repo);
+	return repo_key_of(repo, r->name, r->segment.row.bytes, &key_id) == REPO_OK ? key_id : KEYRING_UNKNOWN;
+}
+
+/* Once the archive has a key, no plain object can be stored. */
+static bool can_store(const struct merge *m, uint64_t key_id)
+{
+	return key_id == KEYRING_NONE ? repo_key(m->log.a->repo) == KEYRING_NONE : repo_has_key(m->log.a->repo, key_id);
+}
+
+/*
+ * May a segment with this key join the run that begins with `first`?  A restore that reads any segment of a run also
+ * reads the first, so merging them gives it no need for another key.
+ */
+static bool shares_key(const struct segment *first, uint64_t first_key_id, const struct segment *s, uint64_t key_id)
+{
+	return s->row.object == NULL || (first->row.object != NULL && first_key_id == key_id);
+}
+
+/* s: the segment that r has just read.  *unfit counts those that continue no run. */
+static int add_to_run(struct merge *m, const struct segment *s, const struct segment_reader *r, unsigned *unfit)
+{
+	uint64_t key_id = r->result == REPO_OK ? key_of(m, r) : KEYRING_UNKNOWN;
+	bool is_fit = r->result == REPO_OK && !r->segment.is_gap && (s->row.object == NULL || can_store(m, key_id));
+	int code = 0;
+
+	if (!is_fit || (m->run.n > 0 && (attr_number(buf_view(&m->last), "Last") + 1 != s->first ||
+	                                 !shares_key(m->run.v, m->key_id, s, key_id)))) {
+		++*unfit;
+		code = end_run(m);
 	}
-	buf_set(&m->last, head);
-	buf_set(&m->sum, object_sum(raw));
-	buf_bytes(&m->entries, entries);
-	return code == 0 && m->entries.n >= FULL_BYTES ? end_run(m) : code;
+	if (code != 0 || !is_fit)
+		return code;
+	if (m->run.n++ == 0) {
+		m->run.v = s;
+		m->key_id = key_id;
+		buf_set(&m->first, r->head);
+	}
+	buf_set(&m->last, r->head);
+	buf_bytes(&m->entries, r->entries);
+	return is_full(m) ? end_run(m) : 0;
 }
 
-/* s[1] is the next segment that was listed. */
-static bool is_fit(const struct merge *m, const struct segment *s, struct bytes head, struct bytes entries)
+/* Merge what fits of these candidates.  If the reader gives another row, another process has changed the log. */
+static int merge_candidates(struct merge *m, struct run candidates)
 {
-	return segment_has_head(&m->log, s, head) && attr_number(head, "Last") + 1 == s[1].first &&
-	       !chain_is_gap(head) && entries.n < FULL_BYTES && chain_entries_match(head, entries);
-}
-
-/* Merge what fits of these candidates.  If one has been merged since the listing, another prune is at work here. */
-static int merge_candidates(struct merge *m, size_t begin, size_t end)
-{
-	struct buf entries = { 0 };
+	const struct segment *s = candidates.v;
 	struct segment_reader r;
 	unsigned unfit = 0;
 	int code = 0;
 
-	segment_reader_init(&r, m->log, m->g->segment, begin, end);
-	for (const struct segment *s = m->g->segment + begin;
-	     code == 0 && unfit < UNFIT_MAX && segment_reader_next(&r) && !segment_is_merged(&r.segment); s++) {
-		struct bytes head;
-
-		buf_clear(&entries);
-		if (r.result != REPO_OK && r.result != REPO_ABSENT && r.result != REPO_DAMAGED) {
-			code = archive_failed(m->log.a, r.name, r.result);
-		} else if (cron_must_stop(m->erase->cron)) {
-			code = DDB_EXIT_INCOMPLETE;
-		} else if (object_open(buf_view(&r.raw), &head, &entries) && is_fit(m, s, head, buf_view(&entries))) {
-			code = add_to_run(m, s, buf_view(&r.raw), head, buf_view(&entries));
-		} else {
-			unfit++;
-			code = end_run(m);
-		}
-	}
+	segment_reader_init(&r, m->log, candidates.v, 0, candidates.n);
+	while (code == 0 && unfit < UNFIT_MAX && segment_reader_next(&r) && is_same_row(&r.segment.row, &s->row))
+		if (r.result == REPO_UNAVAILABLE || r.result == REPO_REFUSED || r.result == REPO_FAILED)
+			code = segment_reader_check(&r);
+		else
+			code = cron_must_stop(m->cron) ? DDB_EXIT_INCOMPLETE : add_to_run(m, s++, &r, &unfit);
 	segment_reader_fini(&r);
-	buf_fini(&entries);
 	return code == 0 ? end_run(m) : code;
 }
 
-/* --- choosing by names and sizes ---------------------------------------------------------------------------------- */
+/* --- choosing by the rows, which takes no request ----------------------------------------------------------------- */
 
-static bool is_candidate(const struct merge *m, size_t k)
+static bool is_candidate(const struct merge *m, const struct segment *first, const struct segment *s)
 {
-	const struct segment *s = &m->g->segment[k];
+	const struct manifest_row *row = &s->row;
 
-	return k + 1 < m->g->segments && !segment_is_merged(s) && s->bytes <= SMALL_BYTES &&
-	       retention_of(m->keep, m->log.group, s->first) != NULL;
+	if (s->is_gap || row->bytes > SMALL_BYTES || row->head.n >= INLINE_BYTES ||
+	    row_list_find(m->expiring, row->key, NULL))
+		return false;
+	if (row->object != NULL && row->key_id != KEYRING_UNKNOWN && !can_store(m, row->key_id))
+		return false;
+	return s == first || (shares_key(first, first->row.key_id, s, row->key_id) &&
+	                      (!s[-1].has_head || s[-1].last + 1 == s->first));
 }
 
-/* The candidates end at the next snapshot, because retention begins at a snapshot. */
-static size_t end_of_candidates(const struct merge *m, size_t begin)
+/* The candidates end at the next snapshot, where retention may cut the log, and before the segment that writers extend. */
+static struct run find_candidates(const struct merge *m, const struct inventory_group *g, size_t begin)
 {
+	struct run run = { &g->segment[begin], 0 };
 	uint64_t snapshot = UINT64_MAX;
-	size_t end = begin;
 
-	for (size_t s = m->g->snapshots; s > 0 && m->g->snapshot[s - 1].slot > m->g->segment[begin].first; s--)
-		snapshot = m->g->snapshot[s - 1].slot;
-	while (is_candidate(m, end) && m->g->segment[end].first < snapshot)
-		end++;
-	return end;
+	for (size_t s = g->snapshots; s > 0 && g->snapshot[s - 1].slot > run.v->first; s--)
+		snapshot = g->snapshot[s - 1].slot;
+	while (begin + run.n + 1 < g->segments && run.v[run.n].first < snapshot &&
+	       is_candidate(m, run.v, &run.v[run.n]))
+		run.n++;
+	return run;
 }
 
-static int merge_group(struct merge *m)
+int merge_table(struct archive *a, struct cron *cron, const struct inventory *i, const struct row_list *expiring)
 {
-	int code = delete_leftovers(m);
-
-	for (size_t begin = 0; begin < m->g->segments && code == 0;) {
-		size_t end = end_of_candidates(m, begin);
-
-		if (end - begin >= MERGE_SEGMENTS_MIN)
-			code = merge_candidates(m, begin, end);
-		begin = end > begin ? end : begin + 1;
-	}
-	buf_fini(&m->entries);
-	buf_fini(&m->first);
-	buf_fini(&m->last);
-	buf_fini(&m->sum);
-	return code;
-}
-
-int merge_table(struct archive *a, struct erase *e, const struct inventory *i, const struct retention *keep)
-{
+	struct merge m = { .cron = cron, .expiring = expiring };
 	int code = 0;
 
-	for (size_t g = 0; g < i->groups && code == 0; g++)
-		code = merge_group(&(struct merge){
-			.log = inventory_log(a, i, &i->group[g]), .erase = e, .g = &i->group[g], .keep = keep });
+	for (const struct inventory_group *g = i->group; g < i->group + i->groups; g++) {
+		m.log = inventory_log(a, i, g);
+		for (size_t begin = 0; begin < g->segments && code == 0;) {
+			struct run candidates = find_candidates(&m, g, begin);
+
+			if (candidates.n >= MERGE_SEGMENTS_MIN)
+				code = merge_candidates(&m, candidates);
+			begin += candidates.n > 0 ? candidates.n : 1;
+		}
+	}
+	if (code == 0 && m.replaceds > 0)
+		code = folder_commit(a, replace_runs, &m);
+	row_list_fini(&m.staged);
+	free(m.replaced);
+	buf_fini(&m.entries);
+	buf_fini(&m.first);
+	buf_fini(&m.last);
 	return code;
 }

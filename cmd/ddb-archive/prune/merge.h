@@ -1,20 +1,17 @@
-/*
- * merge: replaces runs of small segments by merged ones (format/segment.h).
- * Source: cmd/ddb-archive/prune/DESIGN, Merging.
- */
+/* merge: replaces runs of small segments by larger ones.  See DESIGN. */
 #ifndef ARCHIVE_PRUNE_MERGE_H
 #define ARCHIVE_PRUNE_MERGE_H
 
 #include "format/inventory.h"
-#include "format/retention.h"
-#include "prune/erase.h"
+#include "run/cron.h"
 
 #define MERGE_SEGMENTS_MIN 16 /* fewer are read as fast as one */
 
 /*
- * Merge within the ranges that prune keeps, and delete the superseded segments that others have left.  The cluster must
- * have FORMAT_LEVEL_ARCHIVE.  Returns as erase_objects.  Damaged segments stay as they are, for verify and mend.
+ * Merge the table's segments, except those in `expiring`.  The folder must have a manifest.  Damaged segments stay as
+ * they are, and the sweep deletes the objects that were replaced.
+ * Returns 0, DDB_EXIT_INCOMPLETE without logging if the run must stop, or another exit code after logging why.
  */
-int merge_table(struct archive *a, struct erase *e, const struct inventory *i, const struct retention *keep);
+int merge_table(struct archive *a, struct cron *cron, const struct inventory *i, const struct row_list *expiring);
 
 #endif

@@ -1,6 +1,5 @@
 #include "prune/prune.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -9,233 +8,42 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cli/report.h"
 #include "data/attr.h"
-#include "data/table.h"
-#include "format/access_object.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "folder/tables.h"
 #include "format/backup.h"
-#include "format/inventory.h"
 #include "format/object.h"
-#include "format/predecessor.h"
-#include "format/restorable_time.h"
-#include "format/retention.h"
-#include "prune/merge.h"
 #include "prune/prune_apply.h"
-#include "prune/purge.h"
+#include "prune/prune_plan.h"
 #include "prune/steady_file.h"
 #include "run/control_plane.h"
-#include "run/memo.h"
 #include "timeline/review.h"
 #include "timeline/succession.h"
 
 #define BULK_DAYS 90 /* for which the record of a bulk put is kept after its end */
 #define HOUR_MS 3600000u
-#define RETENTION_DAYS 35 /* of system backups, and of tables that set no period */
 
-struct prune {
-	struct archive *a;           /* the one that is being pruned: the own one, or one of `older` */
-	struct archive *own, *older; /* older: views of the predecessors that no longer write */
+struct pass {
+	struct prune p;
+	struct archive *own, *older; /* older: views of the predecessors that this cluster has taken over */
 	size_t olders;
-	struct predecessor_origin *origin; /* of the tables of all these */
-	size_t origins;
-	struct erase erase;
-	struct memo *idle; /* the tables in which a run has found nothing to do */
-	uint64_t now;
-	uint64_t present;   /* retention counts back from here: now, unless this host's clock is suspect */
-	uint64_t leap;      /* of the clocks, which present leaves out */
-	uint64_t within_ms; /* retention period; 0: each table's own */
-	bool dry, quiet;
-	bool shrinks;         /* for the size limit, which may advance `present`, but takes no backup */
-	_Atomic bool refused; /* a table was skipped because one of its objects is damaged */
-
-	/* Of the archive that is being pruned: */
-	bool merges;
-	struct records backups;
-	uint64_t *unpurged; /* the tables that have versions of deleted objects */
-	size_t unpurged_n;
-	_Atomic uint64_t bytes; /* of the tables that have been measured */
+	uint64_t leap; /* of the clocks, which p.present leaves out */
 };
 
-/* --- a table ------------------------------------------------------------------------------------------------------ */
+/* --- the folders -------------------------------------------------------------------------------------------------- */
 
-/* The table's retention period in microseconds.  Sets its creation time, and whether its recovery is on. */
-static uint64_t retention_us(const struct prune *p, const struct inventory *i, uint64_t *created, bool *recovery)
+static int find_predecessors(struct pass *r)
 {
-	uint64_t days = RETENTION_DAYS;
-	struct value v;
-	struct table t;
-
-	*created = UINT64_MAX;
-	*recovery = false;
-	if (table_init(&t, i->definition)) {
-		*created = t.created_ms * 1000;
-		*recovery = t.recovery;
-		if (item_get(i->definition, BYTES_LIT("Recovery"), &v) && v.tag == ITEM_M &&
-		    attr_number(v.body, "Days") > 0)
-			days = attr_number(v.body, "Days");
-		table_fini(&t);
-	}
-	return p->within_ms > 0 ? p->within_ms * 1000 : days * PRUNE_PLAN_DAY_US;
-}
-
-/* A predecessor's table that no cluster has recovered may be the only copy, so its last state stays. */
-static bool is_gone(const struct prune *p, struct archive *a, const struct inventory *i)
-{
-	if (p->a == p->own)
-		return control_plane_table(a, i->name, i->table) == CONTROL_PLANE_GONE;
-	for (size_t k = 0; k < p->origins; k++)
-		if (p->origin[k].from == i->table && strcmp(p->origin[k].id, p->a->id) == 0)
-			return true;
-	return false;
-}
-
-static bool is_unpurged(const struct prune *p, uint64_t table)
-{
-	for (size_t k = 0; k < p->unpurged_n; k++)
-		if (p->unpurged[k] == table)
-			return true;
-	return false;
-}
-
-/* All but the time that decides what becomes of the table. */
-static uint64_t idle_key(const struct prune *p, const struct inventory *i)
-{
-	uint64_t key = memo_mix(memo_mix(i->fingerprint, p->within_ms), p->merges);
-	struct retention_backup *backup;
-	size_t n;
-
-	key = memo_mix(key, retention_backups(&p->backups, i->table, &backup, &n) != 0);
-	for (size_t k = 0; k < n; k++)
-		key = memo_mix(key, backup[k].time);
-	free(backup);
-	return key;
-}
-
-static bool is_idle(void *arg, const struct inventory *i)
-{
-	const struct prune *p = arg;
-
-	return !is_unpurged(p, i->table) && memo_has(p->idle, idle_key(p, i), p->present);
-}
-
-/* end: of the table's archive.  Once the limit has passed it, the table expires as soon as it is gone. */
-static void remember_idle(const struct prune *p, const struct prune_plan *plan, uint64_t end)
-{
-	uint64_t lasts = MIN(prune_plan_lasts(plan), RETENTION_DAYS * PRUNE_PLAN_DAY_US);
-
-	if (!plan->expired)
-		lasts = MIN(lasts, end - MIN(end, plan->limit));
-	memo_add(p->idle, idle_key(p, plan->i), p->present + lasts);
-}
-
-static int carry_out(struct prune *p, struct prune_plan *plan)
-{
-	int code;
-
-	if (p->dry)
-		return plan->names > 0 && !p->quiet ? prune_apply_dry(plan) : 0;
-	code = plan->names > 0 ? prune_apply(plan, &p->erase, p->quiet) : 0;
-	if (code != 0 || !p->merges)
-		return code;
-	code = merge_table(plan->a, &p->erase, plan->i, &plan->keep);
-	if (code == DDB_EXIT_INCOMPLETE)
-		log_warn("prune: table %s: not all small segments are merged; the next run continues", plan->i->name);
-	return code;
-}
-
-static int prune_table(struct archive *a, void *arg, struct inventory *i)
-{
-	struct prune *p = arg;
-	bool recovery;
-	uint64_t created, within = retention_us(p, i, &created, &recovery);
-	uint64_t limit = p->present > within ? p->present - within : 0;
-	uint64_t end = i->restorable_time > 0 ? i->restorable_time : created;
-	struct prune_plan plan = {
-		.a = a,
-		.i = i,
-		.now = p->now,
-		.present = p->present,
-		.limit = limit,
-		.expired = end < limit && is_gone(p, a, i),
-		.followed = recovery,
-		.check = !p->dry,
-	};
-	int code = retention_backups(&p->backups, i->table, &plan.backup, &plan.backups);
-
-	if (code == 0 && is_unpurged(p, i->table))
-		code = purge_table(a, &p->erase, i);
-	if (code == 0)
-		code = prune_plan_make(&plan);
-	if (code == 0)
-		code = carry_out(p, &plan);
-	if (code == 0 && plan.names == 0 && !p->dry)
-		remember_idle(p, &plan, end);
-	prune_plan_fini(&plan);
-	if (code != DDB_EXIT_NEGATIVE)
-		return code;
-	p->refused = true;
-	return 0; /* the other tables are still pruned */
-}
-
-/* --- the archives ------------------------------------------------------------------------------------------------- */
-
-/* The system backup of a dropped table expires after 35 days.  Returns whether one has. */
-static bool expire_system_backups(const struct prune *p)
-{
-	const struct records *all = &p->backups;
-	bool any = false;
-
-	for (size_t k = 0; k < all->n; k++)
-		if (all->v[k].code == 0 && bytes_is(object_bytes(all->v[k].item, "Type"), "SYSTEM") &&
-		    backup_made_ms(all, k, p->now / 1000) * 1000 + RETENTION_DAYS * PRUNE_PLAN_DAY_US < p->present)
-			any |= backup_delete(p->a, all->v[k].id) == 0;
-	return any;
-}
-
-static int prune_archive(struct prune *p, char *const *names, size_t n)
-{
-	int code = backup_list(p->a, &p->backups);
-
-	p->merges = p->a == p->own && !p->dry && archive_has_level(p->a);
-	p->unpurged = NULL;
-	p->unpurged_n = 0;
-	if (code == 0 && !p->dry && !p->shrinks && expire_system_backups(p)) {
-		records_fini(&p->backups);
-		code = backup_list(p->a, &p->backups);
-	}
-	if (code == 0 && !p->dry)
-		code = purge_find_tables(p->a, &p->unpurged, &p->unpurged_n);
-	if (code == 0)
-		code = inventory_visit(p->a, names, n, &(struct inventory_visitor){ is_idle, prune_table, p });
-	records_fini(&p->backups);
-	free(p->unpurged);
-	return code;
-}
-
-/* A name that matches no table is an error, so named tables are pruned only in this cluster's own archive. */
-static int each_archive(struct prune *p, char *const *names, size_t n,
-                        int (*each)(struct prune *p, char *const *names, size_t n))
-{
-	int code = each(p, names, n);
-
-	for (size_t k = 0; k < p->olders && n == 0 && code == 0; k++) {
-		p->a = &p->older[k];
-		code = each(p, NULL, 0);
-	}
-	p->a = p->own;
-	return code;
-}
-
-/* Only those that this cluster has taken over are pruned. */
-static int find_predecessors(struct prune *p)
-{
-	struct predecessor_walk w = predecessor_walk_begin(p->own);
+	struct predecessor_walk w = predecessor_walk_begin(r->own);
 
 	if (w.code == 0 && w.n > 0)
-		w.code = predecessor_origins(p->own, &p->origin, &p->origins);
+		w.code = predecessor_origins(r->own, &r->p.origin, &r->p.origins);
 	while (predecessor_walk_next(&w)) {
 		enum succession_state state;
 
-		w.code = succession_state(p->own, w.view.id, &state);
+		w.code = succession_state(r->own, w.view.id, &state);
 		if (w.code == 0 && state == SUCCESSION_INHERITED)
 			log_warn(
 				"prune: the archive of cluster %s is only read; if that cluster is gone for good, run: "
@@ -243,84 +51,122 @@ static int find_predecessors(struct prune *p)
 				w.view.id, w.view.id);
 		if (w.code != 0 || state != SUCCESSION_TAKEN)
 			continue;
-		MEM_PUSH(p->older, p->olders, w.view);
-		w.code = predecessor_origins(&w.view, &p->origin, &p->origins);
+		MEM_PUSH(r->older, r->olders, w.view);
+		w.code = predecessor_origins(&w.view, &r->p.origin, &r->p.origins);
 	}
-	if (w.code == 0 && w.n > 0 && !p->dry)
-		review_publish(p->own, true); /* an earlier version has left no note */
+	if (w.code == 0 && w.n > 0 && !r->p.o.dry_run)
+		review_publish(r->own, true); /* an earlier version has left no note */
 	return predecessor_walk_end(&w);
 }
 
-static void warn_of_versions(const struct prune *p)
+/* A name that matches no table is an error, so named tables are pruned only in this cluster's own folder. */
+static int each_folder(struct pass *r, int (*each)(struct prune *p, struct archive *a))
 {
-	const char *why;
+	int code = each(&r->p, r->own);
 
-	if (repo_kept(p->a->repo, &why) > 0)
-		log_warn("prune: the bucket keeps the versions of deleted objects (%s); allow the key "
-		         "s3:ListBucketVersions and s3:DeleteObjectVersion, or let a lifecycle rule expire them",
-		         why);
-}
-
-static bool expire_bulk_put(void *arg, const char *id)
-{
-	struct prune *p = arg;
-	struct item_build b;
-	uint64_t ended_ms = 0;
-
-	item_build_init(&b);
-	if (job_state_get(p->a, JOB_STATE_BULK, id, &b) == 0)
-		ended_ms = attr_number(item_build_view(&b), "Ended");
-	if (ended_ms > 0 && ended_ms * 1000 + BULK_DAYS * PRUNE_PLAN_DAY_US < p->present)
-		job_state_purge(p->a, JOB_STATE_BULK, id);
-	item_build_fini(&b);
-	return true;
-}
-
-/* The listing has the size, so the table needs no visit. */
-static bool add_bytes(void *arg, const struct inventory *i)
-{
-	struct prune *p = arg;
-
-	p->bytes += i->bytes;
-	return true;
-}
-
-static int measure_archive(struct prune *p, char *const *names, size_t n)
-{
-	return inventory_visit(p->a, names, n, &(struct inventory_visitor){ .skips = add_bytes, .arg = p });
-}
-
-static int measure(struct prune *p, uint64_t *bytes)
-{
-	int code;
-
-	p->bytes = 0;
-	code = each_archive(p, NULL, 0, measure_archive);
-	*bytes = p->bytes;
+	for (size_t k = 0; k < r->olders && r->p.names == 0 && code == 0; k++)
+		code = each(&r->p, &r->older[k]);
 	return code;
 }
 
-/* Halve the retention period until the archive has at most `most` bytes. */
-static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t most)
+/* --- records ------------------------------------------------------------------------------------------------------ */
+
+static int expire_records(struct archive *a, void *arg)
 {
-	uint64_t within = RETENTION_DAYS * PRUNE_PLAN_DAY_US / 1000, bytes = 0;
-	int code = measure(p, &bytes);
+	const struct prune *p = arg;
+	struct records backups, bulk = { .n = 0 };
+	int code = backup_list(a, &backups);
 
-	p->shrinks = true;
-	while (code == 0 && bytes > most && (within > HOUR_MS || p->leap > 0)) {
-		if (within == HOUR_MS) { /* the size limit holds after a downtime too */
-			uint64_t step = p->leap > HOUR_MS * UINT64_C(1000) ? p->leap / 2 : p->leap;
+	for (size_t k = 0; k < backups.n && code == 0; k++)
+		if (bytes_is(object_bytes(backups.v[k].item, "Type"), "SYSTEM") &&
+		    backup_made_ms(&backups, k, p->now / 1000) * 1000 + PRUNE_APPLY_DAYS * PRUNE_PLAN_DAY_US <
+		            p->present)
+			code = backup_delete(a, backups.v[k].id);
+	if (code == 0 && p->names == 0 && !predecessor_is_view(a))
+		code = records_read(a, JOB_STATE_BULK, NULL, &bulk);
+	for (size_t k = 0; k < bulk.n && code == 0; k++) {
+		uint64_t ended = attr_number(bulk.v[k].item, "Ended") * 1000;
 
-			p->present += step;
-			p->leap -= step;
-		}
-		within = within / 2 > HOUR_MS ? within / 2 : HOUR_MS;
-		p->within_ms = within;
-		code = each_archive(p, table, tables, prune_archive);
-		if (code == 0)
-			code = measure(p, &bytes);
+		if (ended > 0 && ended + BULK_DAYS * PRUNE_PLAN_DAY_US < p->present)
+			code = job_state_purge(a, JOB_STATE_BULK, bulk.v[k].id);
 	}
-	if (code == 0 && p->within_ms > 0 && bytes <= most)
+	records_fini(&backups);
+	records_fini(&bulk);
+	return code;
+}
+
+static int prune_folder(struct prune *p, struct archive *a)
+{
+	int code = p->o.dry_run ? 0 : folder_commit(a, expire_records, p);
+
+	return code == 0 ? prune_apply(p, a) : code;
+}
+
+/* --- the key of the manifest -------------------------------------------------------------------------------------- */
+
+/*
+ * A recovery kit without the current key cannot read a manifest that has it.  That hides nothing from the kit if every
+ * object needs the current key anyway.  A backup of an empty table needs no object, so its date has to decide.
+ */
+static int renew_key(struct archive *a, void *arg)
+{
+	uint64_t key_id = repo_key(a->repo);
+	struct rows r = rows_begin(a, "%s", "");
+	struct folder_info info;
+	bool may;
+
+	(void)arg;
+	r.code = folder_info(a, &info);
+	may = !info.is_legacy && info.key_id != key_id && key_id != KEYRING_NONE;
+	while (may && rows_next(&r))
+		if (r.row.object != NULL)
+			may = r.row.key_id == key_id;
+		else if (archive_match(r.row.key, BACKUP_KIND "/*/" RECORDS_ASKED, NULL))
+			may = attr_number(r.row.head, "Created") > repo_keys_changed_ns(a->repo) / 1000000;
+	if (may && r.code == 0)
+		folder_renew(a, FOLDER_NEW_KEY);
+	return rows_end(&r);
+}
+
+/* --- the size limit ----------------------------------------------------------------------------------------------- */
+
+static int measure(struct pass *r, uint64_t *bytes)
+{
+	int code = 0;
+
+	*bytes = 0;
+	for (size_t k = 0; k <= r->olders && code == 0; k++) {
+		struct rows all = rows_begin(k < r->olders ? &r->older[k] : r->own, "t/");
+
+		while (rows_next(&all))
+			*bytes += all.row.bytes;
+		code = rows_end(&all);
+	}
+	return code;
+}
+
+/* Halve the retention period until the archive has at most `most` bytes.  This may advance the present, but expires no backup. */
+static int shrink(struct pass *r, uint64_t most)
+{
+	uint64_t within = PRUNE_APPLY_DAYS * PRUNE_PLAN_DAY_US / 1000, bytes = 0;
+	int code = measure(r, &bytes);
+
+	while (code == 0 && bytes > most && (within > HOUR_MS || r->leap > 0)) {
+		if (within == HOUR_MS) { /* the size limit holds after a downtime too */
+			uint64_t step = r->leap > HOUR_MS * UINT64_C(1000) ? r->leap / 2 : r->leap;
+
+			r->p.present += step;
+			r->leap -= step;
+		}
+		within = MAX(within / 2, HOUR_MS);
+		r->p.o.within_ms = within;
+		r->p.mode = SWEEP_NOW;
+		r->p.erase.stayed = r->p.erase.stayed_bytes = 0; /* each sweep counts them again */
+		code = each_folder(r, prune_apply);
+		if (code == 0)
+			code = measure(r, &bytes);
+	}
+	if (code == 0 && r->p.o.within_ms > 0 && bytes <= most)
 		log_warn("tables can be restored to the last %.1f days only: the archive may have no more than %" PRIu64
 		         " MB",
 		         (double)within / 86400000, most >> 20);
@@ -330,18 +176,20 @@ static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t m
 	return code;
 }
 
+/* --- the clock ---------------------------------------------------------------------------------------------------- */
+
 /* A clock that is weeks ahead would expire everything.  In a running cluster, restorable times show the nodes' time. */
-static int find_present(struct prune *p)
+static int find_present(struct prune *p, struct archive *a)
 {
-	struct restorable_time *all;
+	struct coverage *all;
 	uint64_t end = 0;
 	size_t n;
-	int code = restorable_time_get(p->a, &all, &n);
+	int code = tables_list(a, &all, &n);
 
 	for (size_t i = 0; i < n; i++)
-		end = all[i].followed && all[i].time > end ? all[i].time : end;
-	free(all);
-	p->present = end > 0 && end + PRUNE_PLAN_DAY_US < p->now && control_plane_is_up(p->a) ? end : p->now;
+		end = MAX(end, all[i].followed ? all[i].time : 0);
+	tables_free(all, n);
+	p->present = end > 0 && end + PRUNE_PLAN_DAY_US < p->now && control_plane_is_up(a) ? end : p->now;
 	if (p->present < p->now)
 		log_warn("prune: the archive ends %" PRIu64 " days before this host's clock, so retention counts from "
 		         "its end; check the clock, and `ddb-archive status`",
@@ -350,62 +198,120 @@ static int find_present(struct prune *p)
 }
 
 /* The restorable times do not help if all clocks are ahead. */
-static void leave_out_leap(struct prune *p, uint64_t steady)
+static void leave_out_leap(struct pass *r, uint64_t steady)
 {
-	p->leap = p->present > steady ? p->present - steady : 0;
-	p->present -= p->leap;
-	if (p->leap > PRUNE_PLAN_DAY_US)
+	r->leap = r->p.present - MIN(r->p.present, steady);
+	r->p.present -= r->leap;
+	if (r->leap > PRUNE_PLAN_DAY_US)
 		log_warn("prune: the clock has leapt %.0f days ahead, or the host was off; retention does not count "
 		         "them yet; if the clock is right, run `ddb-archive prune --trust-clock`",
-		         (double)p->leap / PRUNE_PLAN_DAY_US);
+		         (double)r->leap / PRUNE_PLAN_DAY_US);
 }
 
-/* A writer that was killed, or was slower than another, leaves an older object. */
-static int prune_keys(struct archive *a)
-{
-	struct access_object k;
-	int code = access_object_get(a, &k);
+/* --- a run -------------------------------------------------------------------------------------------------------- */
 
-	if (code == 0 && k.version != 0 && !k.damaged)
-		code = access_object_delete_older(a, k.version);
-	access_object_fini(&k);
+static int prune_all(struct pass *r)
+{
+	const struct prune_options *o = &r->p.o;
+	int code = o->dry_run ? 0 : succession_erase_hidden(r->own);
+
+	if (code == 0 && !o->dry_run && o->delete_backup != NULL)
+		code = backup_delete(r->own, o->delete_backup);
+	if (code == 0)
+		code = each_folder(r, prune_folder);
+	if (code == 0 && !o->dry_run && o->max_bytes > 0)
+		code = shrink(r, o->max_bytes);
+	if (code == 0 && !o->dry_run && r->p.names == 0)
+		code = folder_commit(r->own, renew_key, NULL);
 	return code;
+}
+
+static int sweep_only(struct prune *p, struct archive *a)
+{
+	int code = sweep_folder(a, &p->erase, p->mode, p->now);
+
+	row_list_fini(&p->erase.done);
+	return code;
+}
+
+/* The storage has rejected a commit.  Delete what `frees` finds without one, and try again. */
+static int make_room(struct pass *r, int (*frees)(struct prune *p, struct archive *a))
+{
+	int code;
+
+	r->p.mode = SWEEP_FULL;
+	code = each_folder(r, frees);
+	r->p.mode = SWEEP_NOW;
+	if (code == 0)
+		code = folder_commit(r->own, NULL, NULL);
+	return code == 0 ? prune_all(r) : code;
+}
+
+/* The agent's run does not fail for a key that may not delete, because that is a valid way to run an archive. */
+static int report_leftovers(const struct prune *p, struct archive *a)
+{
+	struct buf what = { 0 };
+	const char *why;
+	int code = 0;
+
+	if (repo_kept(a->repo, &why) > 0)
+		log_warn("prune: the bucket keeps the versions of deleted objects (%s); allow the key "
+		         "s3:ListBucketVersions and s3:DeleteObjectVersion, or let a lifecycle rule expire them",
+		         why);
+	buf_fmt(&what, "%" PRIu64 " objects with ", p->erase.stayed);
+	report_bytes(&what, p->erase.stayed_bytes);
+	if (p->erase.rejection[0] != '\0') {
+		log_warn("prune: %.*s are not needed, but cannot be deleted (%s); run `ddb-archive prune` with a key "
+		         "that "
+		         "may delete",
+		         BYTES_ARG(what), p->erase.rejection);
+		code = p->o.is_routine ? 0 : DDB_EXIT_REFUSED;
+	} else if (p->erase.stayed > 0) {
+		log_warn("prune: %.*s are still to be deleted; the next run continues", BYTES_ARG(what));
+		code = DDB_EXIT_INCOMPLETE;
+	}
+	buf_fini(&what);
+	return code;
+}
+
+static int find_backup(struct archive *a, const char **id)
+{
+	const char *arn = *id;
+
+	*id = strrchr(arn, '/') != NULL ? strrchr(arn, '/') + 1 : arn;
+	if (job_state_is_id(*id) && job_state_exists(a, BACKUP_KIND, *id))
+		return 0;
+	return archive_error(a, DDB_EXIT_NEGATIVE, "this cluster has made no backup %s; see `ddb backup --list`", arn);
 }
 
 int prune_run(struct archive *a, struct cron *cron, const struct prune_options *o, char *const *names, size_t n)
 {
-	struct prune p = {
-		.a = a,
+	struct pass r = {
+		.p = { *o, names, n, .now = clock_wall_us(), .mode = o->is_routine ? SWEEP_ROUTINE : SWEEP_NOW,
+		       .erase = { cron, .left = o->max_delete } },
 		.own = a,
-		.erase = { cron, o->max_delete },
-		.now = clock_wall_us(),
-		.within_ms = o->within_ms,
-		.dry = o->dry_run,
-		.quiet = o->quiet,
 	};
-	uint64_t steady = steady_file_advance(a, p.now, o);
-	int code = find_present(&p);
+	uint64_t steady = steady_file_advance(a, r.p.now, o);
+	int code = find_present(&r.p, a), left;
 
-	leave_out_leap(&p, steady);
-	p.idle = memo_open(a, "prune-idle", p.now);
+	leave_out_leap(&r, steady);
+	if (code == 0 && o->delete_backup != NULL)
+		code = find_backup(a, &r.p.o.delete_backup);
 	if (code == 0)
-		code = find_predecessors(&p);
-	if (code == 0 && !p.dry && n == 0)
-		code = job_state_list(a, JOB_STATE_BULK, expire_bulk_put, &p);
-	if (code == 0)
-		code = each_archive(&p, names, n, prune_archive);
-	if (code == 0 && o->max_bytes > 0 && !p.dry)
-		code = shrink(&p, names, n, o->max_bytes);
-	if (code == 0 && !p.dry && n == 0)
-		code = prune_keys(a);
-	if (code == 0 && !p.dry)
-		code = purge_restorable_times(a, &p.erase);
-	if (code == 0 && !p.dry)
-		code = purge_intents(a, &p.erase);
-	if (code == 0)
-		warn_of_versions(&p);
-	memo_close(p.idle, code == 0 && n == 0 && !p.dry);
-	free(p.older);
-	free(p.origin);
-	return code == 0 && p.refused ? DDB_EXIT_NEGATIVE : code;
+		code = find_predecessors(&r);
+	if (code == 0) {
+		code = folder_is_full(a) ? DDB_EXIT_IO : prune_all(&r);
+		if (folder_is_full(a))
+			code = make_room(&r, sweep_only);
+		if (folder_is_full(a))
+			code = make_room(&r, prune_apply);
+		if (folder_is_full(a))
+			log_err("prune: the repository is still full, so the manifest may name objects that are "
+			        "deleted; "
+			        "raise its quota, shorten --keep-within or add --delete-backup, and run prune again");
+	}
+	left = report_leftovers(&r.p, a);
+	free(r.older);
+	free(r.p.origin);
+	return code != 0 ? code : left != 0 ? left : r.p.skipped;
 }

@@ -9,10 +9,12 @@
 #include "run/cron.h"
 
 struct prune_options {
-	uint64_t within_ms;  /* retention period; 0: each table's own */
-	uint64_t max_bytes;  /* shorten the period until the archive has at most this size; 0: no limit */
-	uint64_t max_delete; /* stop after so many objects */
-	bool trust_clock;    /* follow a leap of the clock at once */
+	uint64_t within_ms;        /* retention period; 0: each table's own */
+	uint64_t max_bytes;        /* shorten the period until the archive has at most this size; 0: no limit */
+	uint64_t max_delete;       /* stop after so many objects */
+	bool trust_clock;          /* follow a leap of the clock at once */
+	const char *delete_backup; /* its ARN or id; NULL: none */
+	bool is_routine;           /* the agent has started this run, so expired objects get a grace period */
 	bool dry_run, quiet;
 };
 

@@ -1,14 +1,27 @@
-/*
- * prune_apply: carries out the plan for one table, and prints the result.
- * Both functions return 0, or an exit code after logging why.
- */
+/* prune_apply: prunes the tables of one folder: it plans, merges, commits, sweeps, and prints the result. */
 #ifndef ARCHIVE_PRUNE_PRUNE_APPLY_H
 #define ARCHIVE_PRUNE_PRUNE_APPLY_H
 
-#include "prune/erase.h"
-#include "prune/prune_plan.h"
+#include "format/predecessor.h"
+#include "prune/prune.h"
+#include "prune/sweep.h"
 
-int prune_apply(struct prune_plan *p, struct erase *e, bool quiet); /* reorders p->name */
-int prune_apply_dry(const struct prune_plan *p);                    /* only prints what would be deleted */
+struct prune { /* one run */
+	struct prune_options o;
+	char *const *name; /* of the tables to prune; all if there is none */
+	size_t names;
+	struct predecessor_origin *origin; /* of the tables of all folders that are pruned */
+	size_t origins;
+	uint64_t now;
+	uint64_t present;     /* retention counts back from here: now, unless this host's clock is suspect */
+	enum sweep_mode mode; /* with SWEEP_FULL the objects that would expire are deleted without a commit */
+	struct erase erase;
+	_Atomic int skipped; /* the exit code of a table that was not pruned or not merged, while the others were */
+};
+
+#define PRUNE_APPLY_DAYS 35 /* the retention period of system backups, and of tables that set none */
+
+/* Returns 0, or an exit code after logging why. */
+int prune_apply(struct prune *p, struct archive *a);
 
 #endif

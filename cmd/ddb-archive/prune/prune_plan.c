@@ -1,254 +1,171 @@
 #include "prune/prune_plan.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
-#include "data/lineage.h"
+#include "data/attr.h"
 #include "format/object.h"
+#include "pitr/restore_plan.h"
 
-#define WRITER_LAG_US 3600000000u /* far longer than a round of push --follow */
-
-static void list_object(struct prune_plan *p, char *name, uint64_t bytes)
-{
-	MEM_PUSH(p->name, p->names, name);
-	p->bytes += bytes;
-}
+#define SKEW_US UINT64_C(3600000000) /* the clock that has dated a request may be so far ahead of the nodes' */
+#define OPEN SIZE_MAX                /* as the end of a step */
 
 /* --- what stays --------------------------------------------------------------------------------------------------- */
 
-/* The first slot that a restore to `time` from the snapshot at slot `from` does not need. */
-static int end_slot(struct prune_plan *p, const struct inventory_group *g, uint64_t from, uint64_t time, uint64_t *next)
+/*
+ * A prune of an earlier version judges a segment by its first slot.  It would delete one that begins before the oldest
+ * snapshot and reaches beyond it, so the snapshot before that segment has to stay.
+ */
+static void keep_for_earlier_version(struct restore_plan_step *s)
 {
-	size_t begin = inventory_segment_at(g, from), s;
-	struct inventory_times t = { .last = from - 1 };
-	int code = inventory_segment_after(p->a, p->i, g, begin, time, &s);
+	const struct inventory_group *g = s->g;
 
-	if (code == 0 && s > begin && (s == g->segments || segment_is_merged(&g->segment[s - 1])))
-		code = inventory_segment_times(p->a, p->i, g, s - 1, &t);
-	if (code == 0 && s < g->segments && !(segment_is_merged(&t.of) && t.last_time > time))
-		code = inventory_segment_times(p->a, p->i, g, s, &t);
-	*next = t.last + 1;
-	return code;
+	for (size_t k = g->snapshots; k > 0 && s->begin < g->segments && g->segment[s->begin].first < s->slot; k--)
+		s->slot = MIN(s->slot, g->snapshot[k - 1].slot);
+	while (s->begin > 0 && g->segment[s->begin - 1].first >= s->slot)
+		s->begin--;
 }
 
-/*
- * The slot from which to keep, so that this snapshot and all later times stay restorable.  If two processes started
- * archiving the table at once, each has a snapshot, and the log after the later one may be in segments that begin
- * before it.
- */
-static uint64_t begin_slot(const struct inventory_group *g, const struct inventory_snapshot *s)
+static int keep_step(struct prune_plan *p, struct restore_plan_step s)
 {
-	while (s->begins && s > g->snapshot && s[-1].read && s[-1].time + PRUNE_PLAN_DAY_US > s->time)
-		s--;
-	return s->slot;
-}
-
-/*
- * g has no snapshot as old as `time`.  If it is a child, its items as of then are in its parent's archive, whose log
- * must stay up to the split.
- */
-static int keep_parent(struct prune_plan *p, const struct inventory_group *g, uint64_t time)
-{
-	struct lineage l;
-	const struct inventory_group *parent = lineage_of(p->i->definition, g->group, &l)
-	                                               ? inventory_group(p->i, l.parent)
-	                                               : NULL;
-	const struct inventory_snapshot *s;
-	uint64_t next;
+	struct legacy_pruned_range range = { .group = s.g->group };
 	int code = 0;
 
-	if (parent == NULL)
-		return 0;
-	time = time < l.time ? time : l.time;
-	s = inventory_snapshot_at(parent, time);
-	if (s == NULL)
-		code = keep_parent(p, parent, time);
-	if (code == 0)
-		code = end_slot(p, parent, s != NULL ? s->slot : 1, l.time, &next);
-	if (code == 0)
-		retention_add(&p->keep, parent->group, s != NULL ? begin_slot(parent, s) : 1, next);
+	if (p->is_legacy)
+		keep_for_earlier_version(&s);
+	range.from = s.slot;
+	range.next = s.end == OPEN ? 0 : s.slot;
+	for (size_t k = s.begin; k < MIN(s.end, s.g->segments); k++)
+		row_list_put(&p->needed, &s.g->segment[k].row);
+	if (s.end != OPEN && s.end > s.begin) {
+		struct segment *last = &s.g->segment[s.end - 1];
+
+		code = segment_load_head(p->a, last);
+		range.next = MAX(s.slot, MAX(last->first, last->last) + 1);
+	}
+	MEM_PUSH(p->kept, p->kepts, range);
 	return code;
 }
 
-/* Keep what a restore of the backup needs. */
-static int keep_backup(struct prune_plan *p, const struct inventory_group *g, const struct retention_backup *b)
+/*
+ * Keep what a restore of the partition reads.  until: as in struct restore_plan; UINT64_MAX stands for all later times.
+ * A plan ends at a hole in the log.  But in format 1 the missing object may come back, so the log after it stays as well.
+ */
+static int keep_restore(struct prune_plan *p, const struct inventory_group *g, uint64_t time, uint64_t until)
 {
-	const struct inventory_snapshot *s = inventory_snapshot_at(g, b->time);
-	const struct retention_range *range = s != NULL ? retention_of(&p->keep, g->group, s->slot) : NULL;
-	struct lineage l;
-	uint64_t next;
-	int code;
+	bool is_period = until == UINT64_MAX;
+	struct restore_plan r = {
+		.group = g->group, .time = time, .until = is_period ? 0 : until, .is_backup = !is_period
+	};
+	int code = restore_plan_make(p->a, p->i, &r);
+	bool reads_on = is_period || code == DDB_EXIT_WINDOW;
 
-	if (s == NULL && !lineage_of(p->i->definition, g->group, &l))
-		return 0;
-	if (range != NULL && range->next == 0)
-		return 0;
-	code = end_slot(p, g, s != NULL ? s->slot : 1, b->finished, &next);
-	retention_add(&p->keep, g->group, s != NULL ? begin_slot(g, s) : 1, next);
-	return code == 0 && s == NULL ? keep_parent(p, g, b->time) : code;
+	code = code == DDB_EXIT_WINDOW ? 0 : code;
+	if (code == 0 && is_period && r.steps == 0)
+		return keep_step(p, (struct restore_plan_step){ .g = g, .end = OPEN });
+	for (struct restore_plan_step *s = r.step; s < r.step + r.steps && code == 0; s++) {
+		size_t later;
+
+		if (MIN(until, s->split_time) == UINT64_MAX)
+			s->end = OPEN;
+		else if (reads_on &&
+		         (code = inventory_find_later(p->a, s->g, s->begin, MIN(until, s->split_time), &later)) == 0)
+			s->end = MAX(s->end, MIN(later + 1, s->g->segments));
+		if (code == 0)
+			code = keep_step(p, *s);
+	}
+	return code;
 }
 
-static int keep_group(struct prune_plan *p, const struct inventory_group *g)
+/* A record that cannot be read may be a backup of this table. */
+static int keep_backup(struct prune_plan *p, const struct record *backup)
+{
+	uint64_t time = attr_number(backup->item, "Time"), asked = attr_number(backup->item, "Created") * 1000;
+	int code = 0;
+
+	if (backup->code != 0)
+		return archive_error(p->a, backup->code,
+		                     "prune: table %s: nothing is deleted, because backup %s cannot be read: %s",
+		                     p->i->name, backup->id, backup->why != NULL ? backup->why : "it is damaged");
+	if (attr_number(backup->item, "Table") != p->i->table)
+		return 0;
+	if (time == 0 && bytes_is(object_bytes(backup->item, "Status"), "CREATING")) {
+		p->limit = MIN(p->limit, asked - MIN(asked, SKEW_US));
+		p->expired = false;
+	}
+	p->has_backups |= time > 0;
+	for (size_t g = 0; g < p->i->groups && time > 0 && code == 0; g++)
+		code = keep_restore(p, &p->i->group[g], time, MAX(time, attr_number(backup->item, "Finished")));
+	return code;
+}
+
+/*
+ * Writers find the end of a chain in its last segment, or else in its newest snapshot, which always stays.  A writer of
+ * an earlier version notices that it is behind only by that segment.
+ */
+static int keep_period(struct prune_plan *p, const struct inventory_group *g)
 {
 	const struct inventory_snapshot *s = inventory_snapshot_at(g, p->limit);
-	int code = 0;
 
-	if (!p->expired) {
-		retention_add(&p->keep, g->group, s != NULL ? begin_slot(g, s) : 0, 0);
-		if (s != NULL && s->time > p->floor)
-			p->floor = s->time;
-		if (s == NULL)
-			code = keep_parent(p, g, p->limit);
+	if (s != NULL) {
+		p->floor = MAX(p->floor, s->time);
+		p->base_slots += s->slot;
 	}
-	for (size_t k = 0; k < p->backups && code == 0; k++)
-		code = keep_backup(p, g, &p->backup[k]);
-	if (!retention_any(&p->keep, g->group))
-		retention_add(&p->keep, g->group, UINT64_MAX, 0); /* an empty range: keep nothing */
-	return code;
+	if (p->is_legacy && p->i->coverage.followed && g->segments > 0)
+		row_list_put(&p->needed, &g->segment[g->segments - 1].row);
+	return keep_restore(p, g, p->limit, UINT64_MAX);
 }
 
 /* --- what goes ---------------------------------------------------------------------------------------------------- */
 
-static void list_snapshot(struct prune_plan *p, const struct inventory_group *g, const struct inventory_snapshot *s)
+/* slot: of a snapshot, or UINT64_MAX for any range of the partition. */
+static bool is_kept(const struct prune_plan *p, uint64_t group, uint64_t slot)
 {
-	if (s->whole)
-		list_object(p, inventory_end_name(p->a, p->i->table, g->group, s->slot), 0);
-	for (size_t k = 0; k < s->parts; k++)
-		list_object(p, inventory_part_name(p->a, p->i->table, g->group, s->slot, s->part[k].number),
-		            s->part[k].bytes);
-}
-
-/* An unfinished snapshot is abandoned once a later one has been complete for a day. */
-static bool is_abandoned(const struct prune_plan *p, const struct inventory_group *g, size_t s)
-{
-	if (g->snapshot[s].whole)
-		return false;
-	while (++s < g->snapshots)
-		if (g->snapshot[s].read && g->snapshot[s].time + PRUNE_PLAN_DAY_US < p->present)
+	for (const struct legacy_pruned_range *r = p->kept; r < p->kept + p->kepts; r++)
+		if (r->group == group && r->from <= slot &&
+		    (r->next == 0 || slot < r->next || slot == r->from || slot == UINT64_MAX))
 			return true;
 	return false;
 }
 
-/* For how long the last segment must still show the end of the chain to writers that are behind (DESIGN). */
-static uint64_t last_segment_lasts(const struct prune_plan *p, const struct inventory_group *g)
+static void remove_rest(struct prune_plan *p, const struct inventory_group *g)
 {
-	const struct inventory_snapshot *s = inventory_snapshot_at(g, p->limit);
-
-	if (s == NULL || p->expired || !p->followed)
-		return 0;
-	return MAX(s->time + WRITER_LAG_US, p->present) - p->present;
-}
-
-static void list_group(struct prune_plan *p, const struct inventory_group *g)
-{
-	struct segment_log log = inventory_log(p->a, p->i, g);
-
-	for (size_t s = 0; s < g->snapshots; s++)
-		if (retention_of(&p->keep, g->group, g->snapshot[s].slot) == NULL || is_abandoned(p, g, s))
-			list_snapshot(p, g, &g->snapshot[s]);
-	for (size_t k = 0; k < g->segments + g->superseded; k++)
-		if (retention_of_segment(&p->keep, g->group, &g->segment[k]) == NULL &&
-		    (k + 1 != g->segments || last_segment_lasts(p, g) == 0))
-			list_object(p, segment_name(&log, &g->segment[k]), g->segment[k].bytes);
-}
-
-/* Older objects may be deleted only if the snapshot that becomes the oldest one is intact. */
-static int check_oldest_snapshot(struct prune_plan *p, const struct inventory_group *g)
-{
-	const struct inventory_snapshot *s = inventory_snapshot_at(g, p->limit);
-	struct buf raw = { 0 };
-	int code = 0;
-
-	for (size_t k = 0; s != NULL && k < s->parts && code == 0; k++) {
-		char *name;
-		enum repo_result r;
-		struct bytes head;
-
-		name = inventory_part_name(p->a, p->i->table, g->group, s->slot, s->part[k].number);
-		buf_clear(&raw);
-		r = repo_get(p->a->repo, name, &raw);
-		if (r != REPO_OK) {
-			code = archive_failed(p->a, name, r);
-		} else if (!object_open(buf_view(&raw), &head, NULL)) {
-			log_err("prune: table %s: nothing is deleted, because %s is damaged", p->i->name, name);
-			code = DDB_EXIT_NEGATIVE;
-		}
-		free(name);
+	for (size_t k = 0; k < g->segments; k++)
+		if (!row_list_find(&p->needed, g->segment[k].row.key, NULL))
+			row_list_put(&p->rows, &g->segment[k].row);
+	for (const struct inventory_snapshot *s = g->snapshot; s < g->snapshot + g->snapshots; s++) {
+		if (is_kept(p, g->group, s->slot))
+			continue;
+		for (size_t k = 0; k < s->parts; k++)
+			row_list_put(&p->rows, &s->part[k].row);
+		if (s->end.key != NULL)
+			row_list_put(&p->rows, &s->end);
 	}
-	buf_fini(&raw);
-	return code;
-}
-
-/* List the objects of the table as a whole, when nothing else of it stays. */
-static void list_table_objects(struct prune_plan *p)
-{
-	const struct {
-		const char *dir;
-		uint64_t time;
-	} times[] = { { "reach", p->i->own_restorable_time }, { "floor", p->i->floor }, { "pruned", p->now } };
-	char *dir = archive_table(p->a, p->i->table);
-
-	for (size_t k = 0; k < ARRAY_LEN(times); k++)
-		if (times[k].time > 0)
-			list_object(p, mem_fmt("%s/%s/%016" PRIx64, dir, times[k].dir, times[k].time), 0);
-	for (size_t k = 0; k < p->i->versions; k++)
-		list_object(p, mem_fmt("%s/def/%016" PRIx64, dir, p->i->version[k]), 0);
-	free(dir);
+	if (!is_kept(p, g->group, UINT64_MAX))
+		MEM_PUSH(p->kept, p->kepts, (struct legacy_pruned_range){ g->group, UINT64_MAX, 0 });
 }
 
 int prune_plan_make(struct prune_plan *p)
 {
-	const struct inventory *i = p->i;
-	int code = inventory_times(p->a, p->i);
+	int code = 0;
 
-	for (size_t g = 0; g < i->groups && code == 0; g++)
-		code = keep_group(p, &i->group[g]);
-	for (size_t g = 0; g < i->groups && code == 0; g++) {
-		size_t before = p->names;
-
-		list_group(p, &i->group[g]);
-		if (p->names > before && !p->expired && p->check)
-			code = check_oldest_snapshot(p, &i->group[g]);
-	}
-	p->of_groups = p->names;
-	if (code == 0 && p->expired && p->backups == 0)
-		list_table_objects(p);
+	if (p->i->coverage.time > 0) /* a later snapshot does not replace the newest state that can be restored */
+		p->limit = MIN(p->limit, p->i->coverage.time);
+	for (size_t k = 0; k < p->backups->n && code == 0; k++)
+		code = keep_backup(p, &p->backups->v[k]);
+	for (size_t g = 0; g < p->i->groups && code == 0 && !p->expired; g++)
+		code = keep_period(p, &p->i->group[g]);
+	for (size_t g = 0; g < p->i->groups && code == 0; g++)
+		remove_rest(p, &p->i->group[g]);
 	return code;
-}
-
-uint64_t prune_plan_lasts(const struct prune_plan *p)
-{
-	uint64_t lasts = UINT64_MAX;
-
-	for (size_t k = 0; k < p->i->groups; k++) {
-		const struct inventory_group *g = &p->i->group[k];
-		bool unfinished = false;
-
-		if (last_segment_lasts(p, g) > 0)
-			lasts = MIN(lasts, last_segment_lasts(p, g));
-		for (size_t s = 0; s < g->snapshots; s++) {
-			uint64_t time = g->snapshot[s].time;
-
-			unfinished |= !g->snapshot[s].whole;
-			if (time > p->limit)
-				lasts = MIN(lasts, time - p->limit);
-			if (unfinished && time + PRUNE_PLAN_DAY_US >= p->present)
-				lasts = MIN(lasts, time + PRUNE_PLAN_DAY_US - p->present);
-		}
-	}
-	return lasts;
 }
 
 void prune_plan_fini(struct prune_plan *p)
 {
-	for (size_t k = 0; k < p->names; k++)
-		free(p->name[k]);
-	free(p->name);
-	free(p->backup);
-	retention_fini(&p->keep);
+	row_list_fini(&p->rows);
+	row_list_fini(&p->needed);
+	free(p->kept);
+	*p = (struct prune_plan){ p->a, p->i, p->backups, p->limit, p->expired, .is_legacy = p->is_legacy };
 }

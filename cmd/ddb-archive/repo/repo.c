@@ -544,12 +544,6 @@ uint64_t repo_kept(struct repo *r, const char **why)
 	return kept;
 }
 
-enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name),
-                                   void *arg)
-{
-	return r->kind->list_deleted != NULL ? r->kind->list_deleted(r, prefix, each, arg) : REPO_OK;
-}
-
 enum repo_result repo_purge(struct repo *r, const char *name)
 {
 	enum repo_result result = allow_change(r, name);

@@ -162,12 +162,6 @@ enum repo_result repo_probe_replace(struct repo *r, bool *versioned);
 uint64_t repo_kept(struct repo *r, const char **why);
 /* Delete a damaged object but keep its versions, because an earlier one may be intact. */
 enum repo_result repo_discard(struct repo *r, const char *name);
-/*
- * Like repo_list, for deleted objects that still have versions or delete markers.  Lists nothing if versions cannot be
- * listed.
- */
-enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name),
-                                   void *arg);
 enum repo_result repo_purge(struct repo *r, const char *name); /* delete all versions but a current one */
 
 /*

@@ -570,4 +570,4 @@ static void dir_about(struct repo *r, struct buf *out)
 }
 
 const struct repo_kind repo_dir = { "dir:",  dir_open,   dir_copy, dir_close, dir_put, dir_store,
-	                            dir_get, dir_delete, dir_list, dir_about, NULL,    NULL };
+	                            dir_get, dir_delete, dir_list, dir_about, NULL };

@@ -81,10 +81,7 @@ struct repo_kind {
 	enum repo_result (*delete)(struct repo *r, const char *name);
 	enum repo_result (*list)(struct repo *r, const struct repo_listing *l); /* in the storage's own order */
 	void (*about)(struct repo *r, struct buf *out);
-	/* NULL if the driver has no versions. */
-	enum repo_result (*list_deleted)(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name),
-	                                 void *arg);
-	enum repo_result (*purge)(struct repo *r, const char *name);
+	enum repo_result (*purge)(struct repo *r, const char *name); /* NULL if the driver has no versions */
 };
 
 extern const struct repo_kind repo_dir, repo_s3;

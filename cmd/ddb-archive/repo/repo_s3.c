@@ -155,31 +155,6 @@ static enum repo_result s3_delete(struct repo *r, const char *name)
 	return result == REPO_ABSENT ? REPO_OK : result;
 }
 
-struct deleted {
-	const struct s3 *s;
-	bool (*each)(void *arg, const char *name);
-	void *arg;
-};
-
-static bool on_deleted(void *arg, const char *key)
-{
-	const struct deleted *d = arg;
-	const char *name = key + strlen(d->s->prefix);
-
-	return !repo_accepts_name(&d->s->repo, name) || d->each(d->arg, name);
-}
-
-static enum repo_result s3_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name),
-                                        void *arg)
-{
-	struct s3 *s = (struct s3 *)r;
-	char *whole = mem_fmt("%s%s", s->prefix, prefix);
-	enum repo_result result = s3_versions_deleted(s->http, whole, on_deleted, &(struct deleted){ s, each, arg });
-
-	free(whole);
-	return result == REPO_UNAVAILABLE ? repo_fail(r, result, "%s", s3_http_why(s->http)) : REPO_OK;
-}
-
 /* --- list */
 
 struct object {
@@ -356,5 +331,5 @@ static void s3_about(struct repo *r, struct buf *out)
 	s3_http_describe(((struct s3 *)r)->http, out);
 }
 
-const struct repo_kind repo_s3 = { "s3://", s3_open,   s3_copy, s3_close, s3_put,          s3_store,
-	                           s3_get,  s3_delete, s3_list, s3_about, s3_list_deleted, s3_purge };
+const struct repo_kind repo_s3 = { "s3://", s3_open,   s3_copy, s3_close, s3_put,  s3_store,
+	                           s3_get,  s3_delete, s3_list, s3_about, s3_purge };

@@ -90,16 +90,13 @@ void s3_versions_page_fini(struct s3_versions_page *p)
 
 /* --- requests */
 
-/* after: a key, or "".  Call s3_versions_page_fini whatever the result. */
-static enum repo_result read_versions_page(struct s3_http *h, const char *prefix, const char *after,
-                                           struct s3_versions_page *p)
+/* Call s3_versions_page_fini whatever the result. */
+static enum repo_result read_versions_page(struct s3_http *h, const char *prefix, struct s3_versions_page *p)
 {
 	struct buf query = { 0 }, answer = { .max = S3_HTTP_PAGE_BYTES_MAX };
 	enum repo_result result;
 
 	*p = (struct s3_versions_page){ .n = 0 };
-	if (after[0] != '\0')
-		s3_http_param(&query, "key-marker", after);
 	s3_http_param(&query, "prefix", prefix);
 	s3_http_param(&query, "versions", "");
 	buf_u8(&query, 0);
@@ -160,41 +157,10 @@ enum repo_result s3_versions_purge(struct s3_http *h, const char *key)
 
 		if (i == PURGE_PAGES_MAX)
 			return s3_http_fail(h, "the list of an object's versions does not end");
-		result = read_versions_page(h, key, "", &p);
+		result = read_versions_page(h, key, &p);
 		if (result == REPO_OK)
 			result = purge_page(h, key, &p, &done);
 		s3_versions_page_fini(&p);
 	}
-	return result;
-}
-
-/* A key's newest version is listed first, so the next page can start at the next key. */
-enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool (*each)(void *arg, const char *key),
-                                     void *arg)
-{
-	enum repo_result result = REPO_OK;
-	char *after = mem_str("");
-
-	for (bool more = true; more && result == REPO_OK;) {
-		struct s3_versions_page p;
-		const char *last = after;
-		bool wanted = true;
-
-		result = read_versions_page(h, prefix, after, &p);
-		for (size_t i = 0; i < p.n && result == REPO_OK && wanted; i++) {
-			if (strcmp(p.v[i].key, last) > 0)
-				last = p.v[i].key;
-			if (p.v[i].latest && p.v[i].marker && strcmp(p.v[i].key, after) > 0 &&
-			    bytes_starts(bytes_str(p.v[i].key), bytes_str(prefix)))
-				wanted = each(arg, p.v[i].key);
-		}
-		more = wanted && p.more;
-		if (last != after)
-			replace_string(&after, last);
-		else if (result == REPO_OK && more)
-			result = s3_http_fail(h, "the list of versions does not end");
-		s3_versions_page_fini(&p);
-	}
-	free(after);
 	return result;
 }

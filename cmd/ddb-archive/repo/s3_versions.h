@@ -1,5 +1,5 @@
 /*
- * s3_versions: lists and deletes the versions that a versioned bucket keeps of deleted objects.  In such a bucket a
+ * s3_versions: deletes the versions that a versioned bucket keeps of deleted objects.  In such a bucket a
  * DELETE only adds a delete marker, and frees no space.  After a failure s3_http_why has the reason.
  * Source: Amazon S3 API Reference, ListObjectVersions and DeleteObject.
  */
@@ -13,13 +13,6 @@
  * The newest marker is deleted last, so the object never reappears.
  */
 enum repo_result s3_versions_purge(struct s3_http *h, const char *key);
-
-/*
- * Call each, in order and until it returns false, for the keys with this prefix whose newest version is a delete
- * marker.  each may use h.
- */
-enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool (*each)(void *arg, const char *key),
-                                     void *arg);
 
 /* One response to ListObjectVersions. */
 struct s3_versions_page {

@@ -12,6 +12,7 @@
 #include "timeline/claim_row.h"
 #include "timeline/dispute.h"
 #include "timeline/guard.h"
+#include "timeline/owner.h"
 #include "timeline/succession.h"
 
 #define REPLACES_MAX 64
@@ -96,12 +97,27 @@ struct verdict {
 	char dispute[TROUBLE_TEXT_MAX];
 };
 
+/*
+ * A storage that is full takes no heartbeat, and only an erasure can change that.  It takes none from a rival either, so
+ * it is enough that the newest one is this cluster's.
+ */
+static int beat_unless_full(struct archive *a)
+{
+	int code = guard_beat(a);
+	enum repo_result r;
+
+	if (code == 0 || !folder_is_full(a))
+		return code;
+	r = guard_is_stopped(a) ? owner_check_stopped(a, NULL) : owner_check(a);
+	return r == REPO_OK ? 0 : archive_failed(a, "heartbeat", r);
+}
+
 /* The time comes first, so that no objection within it is missed.  A stopped home may be a copy, so it waits once. */
 static int judge(struct archive *a, bool has_waited, struct verdict *out)
 {
 	struct claim_row row = { .version = 0 };
 	uint64_t silence_ms;
-	int code = guard_beat(a);
+	int code = beat_unless_full(a);
 
 	*out = (struct verdict){ 0, "" };
 	if (code != 0 || !guard_has_heartbeats(a))
@@ -120,7 +136,7 @@ static int judge(struct archive *a, bool has_waited, struct verdict *out)
 			code = answered(a, claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row));
 		s = claim_find(&row.claim, folder.head.heartbeat.series);
 		if (s != NULL && (s->epoch != row.epoch || s->erase_ms == CLAIM_NOT_YET))
-			out->wait_ms = silence_ms;
+			out->wait_ms = has_waited && folder_is_full(a) ? 0 : silence_ms;
 		else if (s != NULL && s->erase_ms > row.now_ms)
 			out->wait_ms = s->erase_ms - row.now_ms;
 	}

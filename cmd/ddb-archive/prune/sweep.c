@@ -1,0 +1,317 @@
+#include "prune/sweep.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/mem.h"
+#include "data/attr.h"
+#include "folder/commit.h"
+#include "folder/folder.h"
+#include "folder/last_commit.h"
+#include "folder/rows.h"
+#include "folder/upload.h"
+#include "legacy/legacy_heartbeat.h"
+#include "legacy/legacy_objects.h"
+
+#define EXPIRED_DIR "expired/"
+#define STATE_KEY "state/sweep"
+#define LIST_PAGE 1000
+
+#define HOUR_US UINT64_C(3600000000)
+#define GRACE_US (HOUR_US * 11 / 12) /* less than an hour, so that the agent's next run is late enough */
+#define MARK_US (HOUR_US * 25)       /* an upload may take so long until its commit */
+#define NOTE_US (MARK_US * 3)        /* by then `swept` has passed an expired object, so its note is needless */
+
+struct sweep {
+	struct archive *a;
+	struct erase *erase;
+	enum sweep_mode mode;
+	uint64_t now;
+	struct folder_info info;
+	uint64_t mark, mark_time; /* the serial number of the commit that was the newest at that time */
+	bool is_futile;           /* deletions have freed nothing */
+
+	/* The keys of these lists are names within the folder. */
+	struct row_list kept;    /* what the manifest names, or has expired too recently */
+	struct row_list expired; /* what it has expired */
+	struct row_list garbage; /* what the listing has besides */
+	struct row_list commits, pages;
+	bool has_young;             /* an unnamed upload that a commit may still enter */
+	bool has_legacy, is_marked; /* any name of format 1; the heartbeat LEGACY_HEARTBEAT_CONVERTED */
+};
+
+static void add_name(struct row_list *l, const char *name, uint64_t bytes)
+{
+	row_list_put(l, &(struct manifest_row){ .key = name, .object = name, .bytes = bytes });
+}
+
+/* A time that is far in the future stems from a wrong clock, and must not keep anything for ever. */
+static bool is_older(const struct sweep *s, uint64_t time, uint64_t age)
+{
+	return time + age < s->now || time > s->now + age;
+}
+
+/* --- what the manifest says --------------------------------------------------------------------------------------- */
+
+int sweep_expire(struct archive *a, const struct manifest_row *row, uint64_t now, bool is_merged)
+{
+	struct item_build head;
+	int code = 0;
+
+	item_build_init(&head);
+	item_build_item(&head);
+	attr_put_u64(&head, "Time", now);
+	attr_put_u64(&head, "Bytes", row->bytes);
+	attr_put_bool(&head, "Merged", is_merged);
+	item_build_close(&head);
+	if (row->object != NULL)
+		code = rows_put_head(a, item_build_view(&head), EXPIRED_DIR "%s", row->object);
+	item_build_fini(&head);
+	return code == 0 ? rows_delete(a, "%s", row->key) : code;
+}
+
+bool sweep_is_merged(const struct manifest_row *object)
+{
+	return object->head.n > 0 && attr_is(object->head, "Merged", ITEM_TRUE);
+}
+
+static int read_state(struct sweep *s)
+{
+	struct buf head = { 0 };
+	int code = rows_get(s->a, &head, STATE_KEY);
+
+	if (code == 0) {
+		s->mark = attr_number(buf_view(&head), "Serial");
+		s->mark_time = attr_number(buf_view(&head), "Time");
+		s->is_futile = attr_is(buf_view(&head), "Futile", ITEM_TRUE);
+	}
+	buf_fini(&head);
+	return code == DDB_EXIT_NEGATIVE ? 0 : code;
+}
+
+static int read_named(struct sweep *s)
+{
+	struct rows r = rows_begin(s->a, "%s", "");
+
+	while (rows_next(&r))
+		if (r.row.object != NULL)
+			add_name(&s->kept, r.row.object, 0);
+	return rows_end(&r);
+}
+
+static int read_expired(struct sweep *s)
+{
+	struct rows r = rows_begin(s->a, EXPIRED_DIR);
+
+	while (rows_next(&r)) {
+		struct manifest_row object = { rows_rest(&r), r.row.head, .object = rows_rest(&r),
+			                       .bytes = attr_number(r.row.head, "Bytes") };
+
+		if (s->mode == SWEEP_ROUTINE && !is_older(s, attr_number(r.row.head, "Time"), GRACE_US))
+			add_name(&s->kept, object.key, 0);
+		else if (!row_list_find(&s->kept, object.key, NULL))
+			row_list_put(&s->expired, &object);
+	}
+	return rows_end(&r);
+}
+
+/* --- what the listing says ---------------------------------------------------------------------------------------- */
+
+/*
+ * A data object of format 1 counts as an upload before the first commit, because a writer that has missed the conversion
+ * may still enter it.  Its small objects have become heads, so nothing will ever name them.
+ */
+static bool sort_object(void *arg, const char *whole_name, uint64_t bytes)
+{
+	struct sweep *s = arg;
+	const char *name = whole_name + strlen(s->a->id) + 1;
+	enum legacy_kind kind = legacy_objects_kind(name);
+	uint64_t serial = 0;
+	bool is_upload = upload_parse(name, &serial) || kind == LEGACY_DATA || kind == LEGACY_MERGED_SEGMENT;
+
+	s->has_legacy |= kind != LEGACY_FOREIGN;
+	if (row_list_find(&s->kept, name, NULL) || row_list_find(&s->expired, name, NULL))
+		return true;
+	if (archive_match(name, "owner/#", &serial) && serial == LEGACY_HEARTBEAT_CONVERTED)
+		s->is_marked = true;
+	else if (commit_parse(name, &serial))
+		add_name(&s->commits, name, bytes);
+	else if (is_upload && bytes_starts(bytes_str(name), BYTES_LIT(PAGE_DIR)))
+		add_name(&s->pages, name, bytes);
+	else if (is_upload && serial >= s->info.head.swept)
+		s->has_young = true;
+	else if (is_upload || kind != LEGACY_FOREIGN)
+		add_name(&s->garbage, name, bytes);
+	return true;
+}
+
+static int list_folder(struct sweep *s)
+{
+	char *prefix = mem_fmt("%s/", s->a->id);
+	enum repo_result r = repo_list_first(s->a->repo, prefix, LIST_PAGE, sort_object, s);
+
+	free(prefix);
+	if (r == REPO_OK && s->has_legacy && !s->is_marked && s->mode != SWEEP_FULL)
+		r = legacy_heartbeat_mark_converted(s->a);
+	return r == REPO_OK ? 0 : archive_failed(s->a, s->a->id, r);
+}
+
+/* --- commits and pages -------------------------------------------------------------------------------------------- */
+
+static uint64_t serial_at(const struct sweep *s, size_t i) /* the newest is first */
+{
+	uint64_t serial;
+
+	commit_parse(row_list_at(&s->commits, i).key, &serial);
+	return serial;
+}
+
+/* *out is empty if the commit cannot be read, for whatever reason. */
+static bool read_commit(const struct sweep *s, uint64_t serial, struct manifest *out)
+{
+	struct buf stored = { 0 };
+	bool ok;
+
+	*out = (struct manifest){ .pages = 0 };
+	ok = commit_get(s->a, serial, &stored) == REPO_OK &&
+	     commit_open(s->a, serial, buf_view(&stored), out) == REPO_OK;
+	buf_fini(&stored);
+	return ok;
+}
+
+/* How many commits stay.  A listing has no times, so this is a binary search.  An unreadable commit counts as old. */
+static size_t count_recent(const struct sweep *s)
+{
+	size_t low = 0, high = s->commits.n;
+
+	while (low < high && (low < COMMIT_KEPT || serial_at(s, low) + COMMIT_KEPT > s->info.head.serial))
+		low++;
+	while (low < high && s->mode != SWEEP_FULL) {
+		size_t middle = low + (high - low) / 2;
+		struct manifest m;
+
+		read_commit(s, serial_at(s, middle), &m);
+		if (is_older(s, m.head.time, HOUR_US))
+			high = middle;
+		else
+			low = middle + 1;
+		manifest_fini(&m);
+	}
+	return low;
+}
+
+static bool keep_pages(struct sweep *s, uint64_t serial)
+{
+	struct manifest m;
+	bool ok = read_commit(s, serial, &m);
+
+	for (size_t i = 0; i < m.pages * PAGE_COPIES; i++) {
+		char *name = page_name(&m.page[i / PAGE_COPIES], i % PAGE_COPIES);
+
+		row_list_remove(&s->pages, name);
+		free(name);
+	}
+	manifest_fini(&m);
+	return ok;
+}
+
+/*
+ * A page is written for one commit, and a commit that has dropped it is followed by none that has it.  So the commits
+ * that stay need only the pages of the oldest, and those written since.  The current one is read as well, because it may
+ * have been made from an earlier commit than its predecessor, if that was damaged.
+ */
+static void choose_commits(struct sweep *s)
+{
+	size_t recent = count_recent(s);
+	uint64_t oldest = recent > 0 ? serial_at(s, recent - 1) : 0, serial;
+	bool is_known = s->pages.n > 0 && keep_pages(s, oldest) && keep_pages(s, s->info.head.serial);
+
+	for (size_t i = recent; i < s->commits.n; i++)
+		add_name(&s->garbage, row_list_at(&s->commits, i).key, row_list_at(&s->commits, i).bytes);
+	for (size_t i = 0; is_known && i < s->pages.n; i++) {
+		struct manifest_row page = row_list_at(&s->pages, i);
+
+		if (upload_parse(page.key, &serial) && serial < oldest)
+			row_list_put(&s->garbage, &page);
+	}
+}
+
+/* --- a sweep ------------------------------------------------------------------------------------------------------ */
+
+static int forget_expired(struct archive *a, const struct sweep *s)
+{
+	struct rows r = rows_begin(a, EXPIRED_DIR);
+
+	while (rows_next(&r))
+		if (row_list_find(&s->erase->done, rows_rest(&r), NULL) ||
+		    is_older(s, attr_number(r.row.head, "Time"), NOTE_US))
+			r.code = rows_delete(a, "%s", r.row.key);
+	return rows_end(&r);
+}
+
+/* `swept` rises to a mark that was set more than a day ago, so it passes an upload one or two days after its beginning. */
+static int record_sweep(struct archive *a, void *arg)
+{
+	const struct sweep *s = arg;
+	bool is_due = (s->has_young || s->is_futile) && is_older(s, s->mark_time, MARK_US);
+	struct item_build head;
+	struct buf old = { 0 };
+	int code = forget_expired(a, s);
+
+	if (is_due && s->mark <= s->info.head.serial + 1)
+		folder_set_swept(a, s->mark);
+	item_build_init(&head);
+	item_build_item(&head);
+	attr_put_u64(&head, "Serial", is_due ? s->info.head.serial + 1 : s->mark);
+	attr_put_u64(&head, "Time", is_due ? s->now : s->mark_time);
+	attr_put_bool(&head, "Futile", s->is_futile);
+	item_build_close(&head);
+	if (code == 0 &&
+	    (is_due || (rows_get(a, &old, STATE_KEY) == 0 && !bytes_eq(buf_view(&old), item_build_view(&head)))))
+		code = rows_put_head(a, item_build_view(&head), STATE_KEY);
+	item_build_fini(&head);
+	buf_fini(&old);
+	return code;
+}
+
+/* If the manifest has lost rows, their objects look like garbage, and may be what an operator needs to repair it. */
+static int delete_unnamed(struct sweep *s)
+{
+	uint64_t kept = repo_kept(s->a->repo, NULL);
+	int code = list_folder(s);
+
+	if (code != 0)
+		return code;
+	if (last_commit_lost_at(s->a) > 0 || s->info.head.serial != s->info.newest)
+		row_list_fini(&s->garbage);
+	choose_commits(s);
+	code = erase_objects(s->a, s->erase, &s->expired);
+	if (code == 0)
+		code = erase_objects(s->a, s->erase, &s->garbage);
+	if (s->expired.n + s->garbage.n > 0)
+		s->is_futile = s->erase->rejection[0] != '\0' || repo_kept(s->a->repo, NULL) > kept;
+	return code;
+}
+
+int sweep_folder(struct archive *a, struct erase *e, enum sweep_mode mode, uint64_t now)
+{
+	struct sweep s = { .a = a, .erase = e, .mode = mode, .now = now };
+	int code = folder_info(a, &s.info);
+
+	if (code != 0 || s.info.head.serial == 0)
+		return code;
+	code = read_state(&s);
+	if (code != 0 || (mode == SWEEP_ROUTINE && s.is_futile && !is_older(&s, s.mark_time, MARK_US)))
+		return code;
+	if ((code = read_named(&s)) == 0 && (code = read_expired(&s)) == 0)
+		code = delete_unnamed(&s);
+	if (code == 0 && mode != SWEEP_FULL)
+		code = folder_commit(a, record_sweep, &s);
+	row_list_fini(&s.kept);
+	row_list_fini(&s.expired);
+	row_list_fini(&s.garbage);
+	row_list_fini(&s.commits);
+	row_list_fini(&s.pages);
+	return code;
+}
