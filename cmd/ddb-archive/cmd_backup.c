@@ -54,21 +54,35 @@ static void report_if_late(struct job_state *r, const char *why)
 	buf_fini(&text);
 }
 
-/* *due: a partition is due for a new snapshot. */
-static int fix_time(struct archive *a, struct job_state *r, const char *table, bool *due)
-{
+struct fixing {
+	const struct job_state *r;
 	struct push p;
 	uint64_t time;
-	int code = capture_table(a, table, attr_number(r->asked, "Table"), &p, &time);
+};
 
-	if (code == 0)
-		code = backup_fix_time(r, time, push_newest(&p));
-	if (code == 0)
+static int put_fixed_time(struct archive *a, void *arg)
+{
+	const struct fixing *x = arg;
+	struct job_state in_edit = *x->r;
+
+	in_edit.a = a;
+	return backup_fix_time(&in_edit, x->time, push_newest(&x->p));
+}
+
+/* The step with the time shares the commit that makes this time restorable.  *due: a partition is due for a snapshot. */
+static int fix_time(struct archive *a, struct job_state *r, const char *table, bool *due)
+{
+	struct fixing x = { r, { .edit = put_fixed_time, .arg = &x }, 0 };
+	int code = capture_table_with(a, table, attr_number(r->asked, "Table"), &x.p, &x.time);
+
+	if (code == 0) {
+		r->steps++;
 		report_if_late(r,
 		               "the table could not be archived sooner; a table with point-in-time recovery needs no "
 		               "snapshot first");
-	*due = p.due;
-	push_end(&p);
+	}
+	*due = x.p.due;
+	push_end(&x.p);
 	return code;
 }
 
