@@ -11,7 +11,6 @@
 #include "cmd/ddb-archive/format/predecessor.h"
 #include "cmd/ddb-archive/format/segment.h"
 #include "cmd/ddb-archive/keys/key_usage.h"
-#include "cmd/ddb-archive/push/checkpoint.h"
 #include "cmd/ddb-archive/run/memo.h"
 
 /* The name of a gap's record, or of an intent, is its content. */
@@ -51,19 +50,6 @@ static void try_as_count(struct bytes raw)
 	buf_fini(&made);
 }
 
-static void try_as_checkpoint(struct bytes raw)
-{
-	struct buf made = { 0 };
-	struct checkpoint k;
-
-	if (checkpoint_decode(raw, &k)) {
-		checkpoint_encode(&made, &k);
-		assert(bytes_eq(buf_view(&made), raw));
-	}
-	free(k.chain);
-	buf_fini(&made);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	struct buf raw = { 0 }, inside = { 0 }, again = { 0 }, back = { 0 };
@@ -73,7 +59,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 
 	object_open((struct bytes){ data, n }, &head, NULL);
 	try_as_name(data, n);
-	try_as_checkpoint((struct bytes){ data, n });
 	buf_put(&raw, data, n);
 	assert(EVP_Digest(data, n, sum, NULL, EVP_sha256(), NULL) == 1);
 	buf_put(&raw, sum, OBJECT_SUM_BYTES);

@@ -5,10 +5,10 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "folder/tables.h"
-#include "pitr/pitr.h"
 #include "run/control_plane.h"
 
 struct table_ids {
@@ -39,16 +39,16 @@ static void sort_ids(struct table_ids *ids)
 /* The lists leave out the tables that serve no clients, such as one that is DELETING.  So they prove no drop. */
 static bool is_gone(struct archive *a, uint64_t id)
 {
-	struct pitr archived;
-	bool is = false;
+	struct rows r = rows_begin(a, "t/%016" PRIx64 "/def/", id);
+	char *name = NULL;
+	bool is;
 
-	if (pitr_table(a, id, &archived) == 0) {
-		char *name = mem_copy(archived.table.name.p, archived.table.name.n);
-
-		is = control_plane_table(a, name, id) == CONTROL_PLANE_GONE;
-		free(name);
-	}
-	pitr_fini(&archived);
+	while (name == NULL && rows_previous(&r))
+		if (rows_load_head(&r) == REPO_OK && attr_has(r.row.head, "TableName"))
+			name = mem_fmt("%.*s", BYTES_ARG(attr_body(r.row.head, "TableName", ITEM_S)));
+	rows_end(&r);
+	is = name != NULL && control_plane_table(a, name, id) == CONTROL_PLANE_GONE;
+	free(name);
 	return is;
 }
 

@@ -10,11 +10,13 @@
 static void put_version(uint64_t version, const struct bytes *items)
 {
 	static char region[] = "here";
+	struct row_list staged = { .n = 0 };
 	struct access_set *set = access_set_new(NULL);
 
 	bench.cluster.region = region;
 	give_page(set, (struct msg_access_page){ .whole = true, .version = version, .fingerprint = BYTES_LIT("00112233aabbccdd") }, false, NULL, items);
-	CHECK_INT(access_object_put(&bench, set), 0);
+	CHECK_INT(access_object_store(&bench, set, &staged), 0);
+	row_list_fini(&staged);
 	access_set_free(set);
 }
 

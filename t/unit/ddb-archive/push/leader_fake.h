@@ -2,7 +2,8 @@
 #ifndef T_LEADER_FAKE_H
 #define T_LEADER_FAKE_H
 
-#include "t/unit/ddb-archive/archive_bench.h"
+#include "t/unit/ddb-archive/folder/folder_bench.h"
+#include "cmd/ddb-archive/folder/tables.h"
 #include "cmd/ddb-archive/push/push.h"
 #include "cmd/ddb-archive/format/workers.h"
 
@@ -18,6 +19,7 @@ struct leader_fake {
 	uint64_t locked;                         /* since then; 0: nothing is */
 	unsigned reads;                          /* the lock ends after so many more reads of the log */
 	uint64_t trimmed;                        /* the log lacks the slots up to this */
+	uint64_t released;                       /* it was told that the archive has the slots before this */
 	unsigned sent;                           /* entries, to all readers */
 	uint64_t finished;                       /* the slot of the entry that ended it */
 };
@@ -30,6 +32,8 @@ static unsigned pauses;                          /* so many scans pause among to
 static unsigned resumed;                         /* and so many have gone on from there */
 static bool down;                                /* partition 8 has no leader */
 static struct push *overtakes;                   /* runs before the next request is answered */
+static bool recovery = true;                     /* of the table */
+static uint64_t since;                           /* when that was turned on */
 static bool busy;                                /* a write is chosen after each read of the log */
 
 static uint64_t max_of(uint64_t a, uint64_t b)
@@ -91,6 +95,14 @@ static void scan(struct bytes body, struct buf *answer)
 	msg_put_page(answer, &page, MSG_VERSION);
 }
 
+/* It only asks whether the partition is small. */
+static bool is_probe(struct bytes body)
+{
+	struct msg_scan m;
+
+	return msg_get_scan(body, &m, MSG_VERSION) && m.bytes_max <= 64u << 10;
+}
+
 enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type, struct bytes body, struct buf *answer)
 {
 	struct leader_fake *l = &fake[p->group - 7];
@@ -110,6 +122,8 @@ enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type,
 		read_log(l, body, answer);
 		if (busy)
 			append(l, 0);
+	} else if (type == MSG_scan && is_probe(body)) {
+		msg_put_page(answer, &(struct msg_page){ .result = RESULT_OK }, MSG_VERSION);
 	} else if (type == MSG_scan && failures > 0) {
 		failures--;
 		return RESULT_UNAVAILABLE;
@@ -134,22 +148,35 @@ enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type,
 bool locate_ask_replica(struct rpc *l, const struct location_part *p, size_t i, unsigned type, struct bytes body, struct buf *answer)
 {
 	(void)l, (void)p, (void)i, (void)type, (void)body, (void)answer;
-	abort(); /* the partitions have no replicas */
+	abort(); /* the partitions have no followers */
 }
 
 void locate_send(struct rpc *l, const struct location_part *p, size_t i, unsigned type, struct bytes body,
                  void (*done)(void *arg, struct bytes answer), void *arg)
 {
-	(void)l, (void)p, (void)i, (void)type, (void)body, (void)done, (void)arg;
-	abort();
+	struct msg_log_read m;
+
+	(void)l, (void)i, (void)done, (void)arg;
+	CHECK(type == MSG_log_read && msg_get_log_read(body, &m, MSG_VERSION));
+	if (m.bytes_max == 0 && !m.consistent)
+		fake[p->group - 7].released = m.from;
 }
 
 enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out)
 {
-	static struct location_part parts[] = { { .group = 7 }, { .group = 8 } }; /* no replica: locate_ask answers for them */
+	static char leader[] = "unix:fake";
+	static struct location_part parts[] = { { .group = 7, .replica = { leader }, .replicas = 1 }, { .group = 8, .replica = { leader }, .replicas = 1 } };
+	static struct item_build b;
 
 	(void)l, (void)c, (void)name;
-	*out = (struct location){ .table = { .id = TABLE, .version = 1, .name = BYTES_LIT("t"), .definition = ITEM_EMPTY }, .part = parts, .parts = 2 };
+	item_build_reset(&b);
+	item_build_item(&b);
+	attr_put_open(&b, "Recovery", ITEM_M);
+	attr_put_u64(&b, "Since", since / 1000);
+	item_build_close(&b);
+	item_build_close(&b);
+	*out = (struct location){ .table = { .id = TABLE, .version = 1, .name = BYTES_LIT("t"), .definition = item_build_view(&b), .recovery = recovery },
+		.part = parts, .parts = 2 };
 	return RESULT_OK;
 }
 
@@ -162,6 +189,18 @@ bool locate_is_reached(struct rpc *l, const struct cluster *c)
 {
 	(void)l, (void)c;
 	return true;
+}
+
+/* The table's row as a new process sees it.  Valid until the next call. */
+static inline const struct coverage *row_of_table(void)
+{
+	static struct coverage row;
+	struct archive a = process_begin(bench.cluster.level);
+
+	coverage_fini(&row);
+	CHECK_INT(tables_get(&a, TABLE, &row), 0);
+	process_end(&a);
+	return &row;
 }
 
 /* The tests choose the order of events, so there are no threads. */

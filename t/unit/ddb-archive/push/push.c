@@ -1,14 +1,10 @@
 /* push, snapshot: which time the archive calls complete, over fake leaders whose clocks differ and whose items are locked. */
-#include "t/unit/ddb-archive/archive_bench.h"
-#include "cmd/ddb-archive/push/push.h"
-#include "cmd/ddb-archive/push/resolve.h"
-#include "base/clock.h"
-#include "base/exit.h"
-#include "cmd/ddb-archive/format/gap.h"
-#include "cmd/ddb-archive/format/health_pipe.h"
-#include "cmd/ddb-archive/format/intent.h"
-#include "cmd/ddb-archive/format/inventory.h"
-#include "cmd/ddb-archive/format/restorable_time.h"
+#include <sys/param.h>
+
+#include "cmd/ddb-archive/folder/upload.h"
+#include "cmd/ddb-archive/push/capture.h"
+#include "cmd/ddb-archive/push/push_commit.h"
+#include "proto/format_level.h"
 #include "t/unit/ddb-archive/push/leader_fake.h"
 
 /* Both partitions have one entry. */
@@ -172,25 +168,23 @@ TEST(nodes_of_an_earlier_version_are_taken_at_their_word)
 	stop(&p);
 }
 
-/* From the first object of partition 7 on, each slot that was chosen before `end` is in a segment. */
+/* From the first snapshot of partition 7 on, each slot that was chosen before `end` is in a segment. */
 static void check_unbroken(uint64_t end)
 {
-	const struct inventory_group *g;
-	struct inventory i;
-	uint64_t next;
+	struct archive a = process_begin(bench.cluster.level);
+	struct rows snapshots = rows_begin(&a, CHAIN_DIR "snap/", (uint64_t)TABLE, UINT64_C(7));
+	struct rows r = rows_begin(&a, CHAIN_DIR "log/", (uint64_t)TABLE, UINT64_C(7));
+	uint64_t next = 0;
 
-	CHECK_INT(inventory_read(&bench, TABLE, &i), 0);
-	g = inventory_group(&i, 7);
-	next = g->snapshot[0].slot < g->segment[0].first ? g->snapshot[0].slot : g->segment[0].first;
-	for (size_t s = 0; s < g->segments; s++) {
-		struct inventory_times t;
-
-		CHECK_INT(inventory_segment_times(&bench, &i, g, s, &t), 0);
-		CHECK_INT(g->segment[s].first, next);
-		next = t.last + 1;
+	CHECK(rows_next(&snapshots) && archive_match(rows_rest(&snapshots), "#/end", &next));
+	while (rows_next(&r) && rows_load_head(&r) == REPO_OK) {
+		CHECK(attr_number(r.row.head, "First") <= next);
+		CHECK(!chain_is_gap(r.row.head));
+		next = MAX(next, attr_number(r.row.head, "Last") + 1);
 	}
 	CHECK(next >= end);
-	inventory_fini(&i);
+	CHECK(rows_end(&snapshots) == 0 && rows_end(&r) == 0);
+	process_end(&a);
 }
 
 TEST(a_first_push_that_is_overtaken_continues_the_other_one)
@@ -226,13 +220,13 @@ TEST(a_push_that_many_others_have_overtaken_reads_each_entry_once)
 	append(&fake[0], 0);
 	fake[0].sent = 0;
 	CHECK_INT(push_run(&bench, &slow), 0);
-	CHECK_INT(fake[0].sent, 11);
+	CHECK(fake[0].sent <= 11);
 	check_unbroken(fake[0].chosen + 1);
 	push_end(&fast);
 	stop(&slow);
 }
 
-TEST(a_push_continues_the_log_of_a_first_snapshot_that_failed)
+TEST(a_first_snapshot_that_fails_leaves_no_hole)
 {
 	struct push p;
 	uint64_t end;
@@ -271,6 +265,7 @@ TEST(a_snapshot_goes_on_where_a_scan_has_paused)
 	struct push p;
 
 	pauses = 2;
+	resumed = 0;
 	start(&p);
 	CHECK_INT(resumed, 2);
 	stop(&p);
@@ -319,18 +314,12 @@ TEST(the_log_after_the_snapshot_of_another_process_is_no_gap)
 
 static uint64_t announced(void)
 {
-	uint64_t time;
-
-	CHECK_INT(restorable_time_of(&bench, TABLE, &time), 0);
-	return time;
+	return row_of_table()->time;
 }
 
 static bool is_refused(uint64_t time)
 {
-	struct ahead_range r;
-
-	CHECK_INT(ahead_range_find(&bench, TABLE, time, &r), 0);
-	return r.to > 0;
+	return coverage_range_at(row_of_table(), COVERAGE_CLOCK, time) != NULL;
 }
 
 TEST(the_restorable_time_of_an_idle_table_comes_back_with_the_clocks)
@@ -383,10 +372,20 @@ static void commit_rest(uint64_t commit)
 
 static uint64_t restorable(void)
 {
-	uint64_t time = announced();
+	const struct coverage *row = row_of_table();
 
-	CHECK_INT(intent_limit(&bench, TABLE, &time), 0);
-	return time;
+	return MIN(row->time, coverage_merge_intents(row).own);
+}
+
+static int resolve(struct push *p, bool across)
+{
+	struct resolve proof = { &(struct resolve_table){ .id = TABLE, .p = p }, 1, .across = across };
+	int code = resolve_prove(&bench, &proof);
+
+	if (code == 0)
+		code = push_commit_all(&bench, NULL, 0, &proof, NULL, NULL);
+	resolve_fini(&proof);
+	return code;
 }
 
 TEST(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction)
@@ -396,21 +395,22 @@ TEST(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction)
 
 	start(&slow);
 	slow.log_only = true;
-	push_at(&slow, NOW + 9000);
+	set_clocks(NOW + 9000);
+	CHECK_INT(push_stage(&bench, &slow), 0);
 	set_clocks(NOW + 5000);
 	commit = commit_half();
 	CHECK_INT(push_begin(&bench, "t", &other), 0);
 	down = true;
 	CHECK(push_run(&bench, &other) != 0);
-	CHECK_INT(push_publish_restorable_time(&bench, &slow), 0);
+	CHECK_INT(push_commit(&bench, &slow, NULL, NULL), 0);
 	CHECK(announced() > commit && restorable() < commit);
 
 	down = false;
 	set_clocks(NOW + 9500);
-	CHECK_INT(resolve_within(&bench, &other), 0);    /* partition 8 still has the lock */
+	CHECK_INT(resolve(&other, false), 0);    /* partition 8 still has the lock */
 	CHECK(restorable() < commit);
 	commit_rest(commit);
-	CHECK_INT(resolve_within(&bench, &other), 0);    /* its commit is not archived */
+	CHECK_INT(resolve(&other, false), 0);    /* its commit is not archived */
 	CHECK(restorable() < commit);
 	push_at(&other, NOW + 9900);
 	CHECK_INT(restorable(), NOW + 9900);
@@ -435,7 +435,7 @@ TEST(a_slow_process_brings_no_resolved_intent_back)
 		set_clocks(NOW + 9000);
 		CHECK_INT(push_begin(&bench, "t", &fast), 0);
 		overtakes = &fast;
-		CHECK_INT(across ? resolve_across(&bench, &(struct resolve_table){ TABLE, &slow }, 1, NULL) : resolve_within(&bench, &slow), 0);
+		CHECK_INT(resolve(&slow, across), 0);
 		overtakes = NULL;
 		CHECK_INT(restorable(), NOW + 9000);
 		push_end(&fast);
@@ -443,70 +443,122 @@ TEST(a_slow_process_brings_no_resolved_intent_back)
 	}
 }
 
+static int put_row(struct archive *a, void *row)
+{
+	return tables_put(a, row);
+}
+
+/* It is closed, and ends before NOW + 9500. */
+static void add_gap(uint64_t table, uint64_t from)
+{
+	struct coverage row;
+
+	CHECK_INT(tables_get(&bench, table, &row), 0);
+	row.floor = row.floor > 0 ? row.floor : NOW;
+	coverage_exclude(&row, &(struct coverage_range){ COVERAGE_GAP, from, .to = NOW + 9400 });
+	CHECK_INT(folder_commit(&bench, put_row, &row), 0);
+	coverage_fini(&row);
+}
+
 TEST(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
 {
-	struct ahead_range r;
+	struct resolve_table both[] = { { .id = TABLE }, { .id = TABLE + 1 } };
+	struct resolve proof = { both, 2, .across = true };
+	const struct coverage_range *torn;
 	uint64_t commit;
 	struct push p;
 
 	start(&p);
 	p.log_only = true;
-	CHECK_INT(gap_put(&bench, &(struct gap){ TABLE, NOW, NOW + 8000, false }), 0);
-	CHECK_INT(gap_put(&bench, &(struct gap){ TABLE + 1, NOW, NOW + 9000, false }), 0);
+	CHECK_INT(resolve(&p, true), 0);
+	add_gap(TABLE, NOW + 8000);
 	commit = commit_half();
 	commit_rest(commit);
 	push_at(&p, NOW + 9900);
-	CHECK_INT(resolve_across(&bench, &(struct resolve_table){ TABLE, &p }, 1, NULL), 0);
 	CHECK(!is_refused(commit - 1) && is_refused(commit) && is_refused(NOW + 8000) && !is_refused(NOW + 8001));
-	CHECK_INT(ahead_range_find(&bench, AHEAD_RANGE_COMMON, NOW + 9000, &r), 0);
-	CHECK_INT(r.from, commit - 1);
+	add_gap(TABLE + 1, NOW + 9000);
+	both[0].p = &p;
+	CHECK_INT(resolve_prove(&bench, &proof), 0);
+	CHECK_INT(push_commit_all(&bench, NULL, 0, &proof, NULL, NULL), 0);
+	torn = coverage_range_at(row_of_table(), COVERAGE_TORN, NOW + 9000);
+	CHECK(torn != NULL && torn->from == commit - 1);
+	resolve_fini(&proof);
 	stop(&p);
 }
 
 static size_t count_gaps(void)
 {
-	struct gap *v;
-	size_t n;
+	const struct coverage *row = row_of_table();
+	size_t n = 0;
 
-	CHECK_INT(gap_list(&bench, GAP_ALL_TABLES, &v, &n), 0);
-	free(v);
+	for (size_t i = 0; i < row->ranges; i++)
+		n += row->range[i].kind == COVERAGE_GAP;
 	return n;
 }
 
-TEST(a_push_that_has_stood_still_records_no_gap_before_it_has_read_the_archive_again)
+/* Another process pushes the table.  The bench's manifest does not learn of that. */
+static void push_elsewhere(bool snapshot)
 {
-	struct push_progress progress = { .noted_ms = clock_ms() - HEALTH_PIPE_STILL_MS };
+	struct archive other = process_begin(bench.cluster.level);
+	struct push p = { .snapshot = snapshot };
+
+	CHECK_INT(push_begin(&other, "t", &p), 0);
+	CHECK_INT(push_run(&other, &p), 0);
+	push_end(&p);
+	process_end(&other);
+}
+
+TEST(a_push_that_has_stood_still_records_no_gap_where_others_have_archived)
+{
 	struct push p;
-	uint64_t next;
 
 	start(&p);
-	next = p.chain[0].next;
 	append(&fake[0], 0);
+	push_elsewhere(false);
 	fake[0].trimmed = fake[0].chosen;
+	append(&fake[0], 0);
 	p.log_only = true;
-	p.progress = &progress;
-	CHECK_INT(push_run(&bench, &p), DDB_EXIT_UNAVAILABLE);
-	CHECK(progress.stood_still && p.chain[0].next == next && count_gaps() == 0);
-	progress.stood_still = false;
-	push_end(&p);
-	CHECK_INT(push_begin(&bench, "t", &p), 0);
-	CHECK_INT(push_run(&bench, &p), 0);
-	CHECK(p.chain[0].whole > next);
+	push_at(&p, NOW + 2000);
+	CHECK(count_gaps() == 0 && announced() == NOW + 2000);
+	check_unbroken(fake[0].chosen + 1);
 	stop(&p);
 }
 
-TEST(the_restorable_times_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
+TEST(a_gap_excludes_the_times_up_to_the_next_snapshot_and_leaves_the_floor)
 {
-	char *name;
+	const struct coverage *row;
+	uint64_t floor;
+	struct push p;
 
-	bench_open();
-	name = mem_fmt("%s/reach/7000000000000000", bench.id);
-	CHECK_INT(restorable_time_put(&bench, &(struct restorable_time){ .table = TABLE, .time = 1 }, 1), 0);
-	CHECK_INT(archive_put_marker(&bench, name), 0);
-	CHECK_INT(restorable_time_put(&bench, &(struct restorable_time){ .table = TABLE, .time = 2 }, 1), 0);
-	CHECK_INT(announced(), 2);
-	free(name);
-	bench_close();
+	start(&p);
+	floor = p.floor;
+	push_at(&p, NOW + 2000);
+	append(&fake[0], 0);
+	fake[0].trimmed = fake[0].chosen;
+	p.log_only = true;
+	push_at(&p, NOW + 3000);
+	row = row_of_table();
+	CHECK(p.due && row->time == NOW + 2000 && row->ranges == 1 && row->range->to == COVERAGE_OPEN);
+	p.log_only = false;
+	push_at(&p, NOW + 4000);
+	row = row_of_table();
+	CHECK(row->floor == floor && row->time == NOW + 4000 && row->ranges == 1 && !row->range->acknowledged);
+	CHECK(row->range->from == NOW + 2000 && row->range->to == p.chain[0].snapshot_time);
+	stop(&p);
+}
+
+TEST(a_process_that_has_stood_still_takes_no_time_back)
+{
+	struct push slow;
+
+	start(&slow);
+	CHECK_INT(push_stage(&bench, &slow), 0);
+	set_clocks(NOW + HOUR);
+	push_elsewhere(false);
+	CHECK_INT(folder_refresh(&bench), 0);
+	CHECK_INT(push_commit(&bench, &slow, NULL, NULL), 0);
+	CHECK_INT(announced(), NOW + HOUR);
+	stop(&slow);
 }
 
 TEST(the_times_at_which_timestamps_were_ahead_are_refused)
@@ -577,61 +629,11 @@ TEST(a_leap_forward_that_corrects_no_known_one_is_told_once)
 	stop(&p);
 }
 
-/* Begin again from a checkpoint of p. */
-static int resume(struct push *p)
-{
-	struct buf raw = { 0 };
-	struct checkpoint k;
-	int code;
-
-	checkpoint_encode(&raw, &(struct checkpoint){ TABLE, p->version, p->published, p->floor, p->chain, 2 });
-	CHECK(checkpoint_decode(buf_view(&raw), &k));
-	push_end(p);
-	*p = (struct push){ .log_only = true, .leaves_no_ops = true };
-	code = push_resume(&bench, "t", &k, p);
-	free(k.chain);
-	buf_fini(&raw);
-	return code == 0 ? push_run(&bench, p) : code;
-}
-
-TEST(a_checkpoint_is_confirmed_only_for_a_partition_with_writes)
-{
-	struct push p;
-
-	start(&p);
-	append(&fake[0], 0);
-	append(&fake[1], 0);
-	fake[0].noop[2] = fake[1].noop[2] = true;
-	append(&fake[0], 0);
-	CHECK_INT(resume(&p), 0);
-	CHECK(!p.chain[0].assumed && p.chain[1].assumed && p.confirmed == NOW + 1000);
-	check_unbroken(4);
-	stop(&p);
-}
-
-TEST(an_outdated_checkpoint_causes_no_gap_where_others_have_archived_and_pruned)
-{
-	struct push p, other = { .snapshot = true };
-	char *segment;
-
-	start(&p);
-	append(&fake[0], 0);
-	CHECK_INT(push_begin(&bench, "t", &other), 0);
-	CHECK_INT(push_run(&bench, &other), 0);
-	segment = mem_fmt("%s/t/%016x/g/%016x/log/%016x", bench.id, TABLE, 7, 2);
-	CHECK_INT(archive_delete(&bench, segment), 0);
-	fake[0].trimmed = 2;
-	CHECK_INT(resume(&p), 0);
-	CHECK(p.chain[0].snapshot == 3 && !p.due && p.confirmed > 0);
-	free(segment);
-	push_end(&other);
-	stop(&p);
-}
-
-TEST(a_checkpoint_hides_no_reset_of_an_idle_table)
+TEST(a_new_process_notices_the_reset_of_an_idle_table)
 {
 	for (int shorter = 0; shorter < 2; shorter++) {
 		struct push p;
+		int code;
 
 		start(&p);
 		append(&fake[0], 0);
@@ -640,27 +642,223 @@ TEST(a_checkpoint_hides_no_reset_of_an_idle_table)
 			fake[0].chosen--;
 		else
 			fake[0].time[2]++;
-		CHECK_INT(resume(&p), DDB_EXIT_NEGATIVE);
+		push_end(&p);
+		code = push_begin(&bench, "t", &p);
+		/* At the newer level it would begin a new timeline, but no autoadmin responds. */
+		CHECK_INT(code == 0 ? push_run(&bench, &p) : code, bench.cluster.level > 0 ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_NEGATIVE);
 		stop(&p);
 	}
 }
 
-CHECK_MAIN(X(a_checkpoint_is_confirmed_only_for_a_partition_with_writes) X(a_checkpoint_hides_no_reset_of_an_idle_table)
-	   X(an_outdated_checkpoint_causes_no_gap_where_others_have_archived_and_pruned)
-	   X(a_push_that_many_others_have_overtaken_reads_each_entry_once)
-	   X(a_leap_forward_that_corrects_no_known_one_is_told_once) X(times_after_a_write_by_clocks_that_were_behind_are_refused)
-	   X(the_restorable_time_of_an_idle_table_comes_back_with_the_clocks) X(an_entry_from_before_the_restorable_time_costs_no_restorable_time)
-	   X(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction) X(a_slow_process_brings_no_resolved_intent_back)
-	   X(a_push_that_has_stood_still_records_no_gap_before_it_has_read_the_archive_again)
-	   X(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
-	   X(the_restorable_times_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
-	   X(the_times_at_which_timestamps_were_ahead_are_refused)
-	   X(clocks_that_were_set_back_by_mistake_cost_only_the_times_that_they_showed)
-	   X(a_first_push_that_is_overtaken_continues_the_other_one) X(a_push_continues_the_log_of_a_first_snapshot_that_failed)
-	   X(a_first_snapshot_marks_where_the_log_begins) X(a_snapshot_goes_on_where_a_scan_has_paused)
-	   X(the_log_after_the_snapshot_of_another_process_is_no_gap)
-	   X(an_idle_table_is_complete_until_now_without_an_entry) X(a_backup_is_as_late_as_the_latest_write_of_any_partition)
-	   X(no_later_leader_can_write_before_a_final_time) X(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)
-	   X(no_time_behind_a_lock_is_complete) X(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides)
-	   X(the_no_op_of_a_backup_causes_no_snapshot) X(a_snapshot_that_meets_a_split_is_taken_again)
-	   X(nodes_of_an_earlier_version_are_taken_at_their_word))
+/* --- only with a manifest --- */
+
+static uint64_t commits(void)
+{
+	struct folder_info folder;
+
+	CHECK(folder_refresh(&bench) == 0 && folder_info(&bench, &folder) == 0);
+	return folder.newest;
+}
+
+TEST(the_nodes_release_only_what_is_committed)
+{
+	struct push p;
+
+	start_unarchived(&p);
+	busy = true;
+	CHECK_INT(push_stage(&bench, &p), 0);
+	CHECK(p.chain[0].next > 2 && fake[0].released == 0 && row_of_table()->floor == 0);
+	busy = false;
+	CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
+	CHECK_INT(fake[0].released, p.chain[0].next);
+	append(&fake[0], 0);
+	CHECK_INT(push_stage(&bench, &p), 0);
+	CHECK(fake[0].released < p.chain[0].next);
+	stop(&p);
+}
+
+TEST(a_long_push_commits_and_releases_as_it_goes)
+{
+	struct push p;
+
+	start(&p);
+	for (int i = 0; i < 10; i++) {
+		append(&fake[0], 0);
+		CHECK_INT(push_stage(&bench, &p), 0);
+	}
+	CHECK(fake[0].released > 2 && announced() < NOW + 1000);
+	check_unbroken(fake[0].released);
+	stop(&p);
+}
+
+static int enter_record(struct archive *a, void *time)
+{
+	struct coverage row;
+
+	CHECK(tables_get(a, TABLE, &row) == 0 && row.time >= *(uint64_t *)time && *(uint64_t *)time > 0);
+	coverage_fini(&row);
+	return rows_put_head(a, ITEM_EMPTY, "state/record");
+}
+
+TEST(the_first_backup_of_a_table_takes_one_commit_with_its_record_and_no_object_for_its_no_ops)
+{
+	uint64_t time, before;
+	struct push p;
+
+	start_unarchived(&p);
+	push_end(&p);
+	CHECK_INT(folder_commit(&bench, NULL, NULL), 0);
+	before = commits();
+	fake[0].wall = fake[1].wall = NOW + 1000;
+	p = (struct push){ .edit = enter_record, .arg = &time };
+	CHECK_INT(capture_table_with(&bench, "t", TABLE, &p, &time), 0);
+	CHECK_INT(commits(), before + 1);
+	CHECK_STR(keys_of(FORMAT_LEVEL_MANIFEST, "state/r"), "ecord");
+	check_unbroken(3);
+	CHECK(in_folder("test -e t") != 0);
+	stop(&p);
+}
+
+TEST(segments_may_overlap_those_of_a_faster_process)
+{
+	for (int further = 0; further < 2; further++) {
+		struct push p;
+
+		start(&p);
+		append(&fake[0], 0);
+		if (!further)
+			push_elsewhere(false);
+		append(&fake[0], 0);
+		CHECK_INT(push_stage(&bench, &p), 0);
+		for (int i = 0; i < 2 * further; i++) {
+			append(&fake[0], 0);
+			push_elsewhere(false);
+		}
+		CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
+		check_unbroken(fake[0].chosen + 1);
+		append(&fake[0], 0);
+		push_at(&p, NOW + 2000);
+		check_unbroken(fake[0].chosen + 1);
+		stop(&p);
+	}
+}
+
+static int remove_table(struct archive *a, void *arg)
+{
+	(void)arg;
+	CHECK_INT(rows_delete_all(a, "t/"), 0);
+	return tables_delete(a, TABLE);
+}
+
+static int sweep(struct archive *a, void *serial)
+{
+	folder_set_swept(a, *(uint64_t *)serial);
+	return 0;
+}
+
+TEST(nothing_is_entered_that_does_not_continue_the_manifest)
+{
+	enum { OLDER_COPY, REMOVED, SWEPT, CASES };
+
+	for (int how = 0; how < CASES; how++)
+		for (int idle = 0; idle < 2 - (how == SWEPT); idle++) {
+			uint64_t time, released, next_commit;
+			struct push p;
+
+			start(&p);
+			CHECK_INT(in_folder("cp -r commit older"), 0);
+			append(&fake[0], 0);
+			push_at(&p, NOW + 2000);
+			if (!idle)
+				append(&fake[0], 0);
+			set_clocks(NOW + 3000);
+			CHECK_INT(push_stage(&bench, &p), 0);
+			next_commit = commits() + 1;
+			if (how == OLDER_COPY)
+				CHECK(in_folder("rm -r commit && mv older commit") == 0 && folder_refresh(&bench) == 0);
+			else
+				CHECK_INT(folder_commit(&bench, how == REMOVED ? remove_table : sweep, &next_commit), 0);
+			time = announced();
+			released = fake[0].released;
+			CHECK_INT(push_commit(&bench, &p, NULL, NULL), CHAIN_OUTDATED);
+			CHECK(announced() == time && fake[0].released == released);
+			push_at(&p, NOW + 4000);
+			CHECK(announced() == NOW + 4000 && row_of_table()->floor > 0 && count_gaps() == 0);
+			CHECK_STR(keys_of(FORMAT_LEVEL_MANIFEST, "t/0000000000000005/def/"), "0000000000000001");
+			check_unbroken(fake[0].chosen + 1);
+			stop(&p);
+		}
+}
+
+TEST(no_time_is_entered_over_the_gap_of_another_process)
+{
+	struct push p, other = { .log_only = true };
+
+	start(&p);
+	append(&fake[0], 0);
+	CHECK_INT(push_stage(&bench, &p), 0);
+	append(&fake[0], 0);
+	fake[0].trimmed = fake[0].chosen;
+	CHECK(push_begin(&bench, "t", &other) == 0 && push_run(&bench, &other) == 0);
+	CHECK_INT(push_commit(&bench, &p, NULL, NULL), CHAIN_OUTDATED);
+	CHECK(coverage_range_at(row_of_table(), COVERAGE_GAP, NOW + HOUR) != NULL);
+	push_end(&other);
+	stop(&p);
+}
+
+TEST(of_two_first_pushes_the_later_commit_continues_the_earlier_one)
+{
+	struct push p;
+
+	start_unarchived(&p);
+	CHECK_INT(push_stage(&bench, &p), 0);
+	append(&fake[0], 0);
+	push_elsewhere(false);
+	CHECK_INT(push_commit(&bench, &p, NULL, NULL), CHAIN_OUTDATED);
+	append(&fake[0], 0);
+	push_at(&p, NOW + 2000);
+	CHECK_INT(p.chain[0].snapshot, 3);
+	check_unbroken(4);
+	stop(&p);
+}
+
+#define IN_BOTH_FORMATS \
+	X(an_idle_table_is_complete_until_now_without_an_entry) \
+	X(a_backup_is_as_late_as_the_latest_write_of_any_partition) \
+	X(no_later_leader_can_write_before_a_final_time) \
+	X(the_no_op_of_a_backup_causes_no_snapshot) \
+	X(a_write_from_when_clocks_were_ahead_can_be_restored_at_once) \
+	X(no_time_behind_a_lock_is_complete) \
+	X(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides) \
+	X(a_snapshot_that_meets_a_split_is_taken_again) \
+	X(nodes_of_an_earlier_version_are_taken_at_their_word) \
+	X(a_first_push_that_is_overtaken_continues_the_other_one) \
+	X(a_push_that_many_others_have_overtaken_reads_each_entry_once) \
+	X(a_first_snapshot_that_fails_leaves_no_hole) \
+	X(a_first_snapshot_marks_where_the_log_begins) \
+	X(a_snapshot_goes_on_where_a_scan_has_paused) \
+	X(the_log_after_the_snapshot_of_another_process_is_no_gap) \
+	X(the_restorable_time_of_an_idle_table_comes_back_with_the_clocks) \
+	X(an_entry_from_before_the_restorable_time_costs_no_restorable_time) \
+	X(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction) \
+	X(a_slow_process_brings_no_resolved_intent_back) \
+	X(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good) \
+	X(a_push_that_has_stood_still_records_no_gap_where_others_have_archived) \
+	X(a_gap_excludes_the_times_up_to_the_next_snapshot_and_leaves_the_floor) \
+	X(a_process_that_has_stood_still_takes_no_time_back) \
+	X(the_times_at_which_timestamps_were_ahead_are_refused) \
+	X(clocks_that_were_set_back_by_mistake_cost_only_the_times_that_they_showed) \
+	X(times_after_a_write_by_clocks_that_were_behind_are_refused) \
+	X(a_leap_forward_that_corrects_no_known_one_is_told_once) \
+	X(a_new_process_notices_the_reset_of_an_idle_table)
+
+CHECK_MAIN(IN_BOTH_FORMATS
+	bench.cluster.level = FORMAT_LEVEL_MANIFEST;
+	IN_BOTH_FORMATS
+	X(the_nodes_release_only_what_is_committed)
+	X(a_long_push_commits_and_releases_as_it_goes)
+	X(the_first_backup_of_a_table_takes_one_commit_with_its_record_and_no_object_for_its_no_ops)
+	X(segments_may_overlap_those_of_a_faster_process)
+	X(nothing_is_entered_that_does_not_continue_the_manifest)
+	X(no_time_is_entered_over_the_gap_of_another_process)
+	X(of_two_first_pushes_the_later_commit_continues_the_earlier_one))

@@ -1,6 +1,6 @@
 /* push_ahead: where the refused times begin if a new process finds only a child partition ahead of the clocks. */
 #include "t/unit/ddb-archive/archive_bench.h"
-#include "cmd/ddb-archive/push/push_ahead.h"
+#include "cmd/ddb-archive/push/push.h"
 #include "data/lineage.h"
 
 #define PARENT 7u
@@ -14,12 +14,12 @@
 static uint64_t refused_from(uint64_t group, uint64_t split_time)
 {
 	struct lineage splits[] = { { CHILD, PARENT, split_time, 9, 0 }, { GRANDCHILD, CHILD, AHEAD, 10, 0 } };
-	struct push_ahead_pass pass = { .table = TABLE, .floor = FLOOR, .announced = AHEAD, .newest = AHEAD };
-	struct push_ahead k = { .wall = 0 };
+	struct chain c;
+	struct push p = { .location = { .table.id = TABLE, .parts = 1 }, .chain = &c, .floor = FLOOR, .restorable_time = AHEAD };
 	struct item_build definition;
 	struct buf entries = { 0 };
-	struct ahead_range r;
-	struct chain c;
+	struct coverage row = { .table = TABLE };
+	uint64_t from;
 
 	bench_open();
 	bench_group = PARENT;
@@ -31,16 +31,20 @@ static uint64_t refused_from(uint64_t group, uint64_t split_time)
 	item_build_item(&definition);
 	lineage_put_all(&definition, splits, 2);
 	item_build_close(&definition);
-	pass.definition = item_build_view(&definition);
+	c.time = AHEAD;
+	p.location.table.definition = item_build_view(&definition);
 
-	push_ahead_told(&k, group, AHEAD, WALL, false);
-	CHECK_INT(push_ahead_record(&bench, &k, &pass), 0);
-	CHECK_INT(ahead_range_find(&bench, TABLE, WALL + 1, &r), 0);
-	CHECK_INT(r.to, AHEAD);
+	push_ahead_told(&p.ahead, group, AHEAD, WALL, false);
+	push_ahead_record(&bench, &p);
+	push_ahead_enter(&p, &row);
+	assert(row.ranges == 1);
+	CHECK_INT(row.range->to, AHEAD);
+	from = row.range->from;
+	coverage_fini(&row);
 	item_build_fini(&definition);
 	buf_fini(&entries);
 	bench_close();
-	return r.from;
+	return from;
 }
 
 TEST(a_split_while_clocks_were_ahead_costs_no_earlier_times)

@@ -1,17 +1,31 @@
-/* round: which tables the shared restorable times call followed.  A recovery gives only those a common time. */
+/* round, census: which tables the manifest calls followed, or dropped.  A recovery gives only followed tables a common time. */
 #include <limits.h>
 
 #include "cmd/ddb-archive/push/round.h"
 #include "cmd/ddb-archive/run/control_plane.h"
-#include "cmd/ddb-archive/run/sentinel.h"
+#include "access/access_client.h"
+#include "proto/format_level.h"
 #include "t/unit/ddb-archive/push/leader_fake.h"
 
-static bool has_recovery;
+static bool is_listed;                           /* among all tables */
+static enum control_plane_presence presence;
+
+int control_plane_all_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
+{
+	(void)a;
+	return is_listed ? each(arg, "t", TABLE) : 0;
+}
 
 int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
 {
+	return recovery ? control_plane_all_tables(a, each, arg) : 0;
+}
+
+enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id)
+{
 	(void)a;
-	return has_recovery ? each(arg, "t", TABLE) : 0;
+	CHECK(strcmp(name, "t") == 0 && id == TABLE);
+	return presence;
 }
 
 int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
@@ -25,34 +39,26 @@ bool control_plane_is_up(struct archive *a)
 	return true;
 }
 
-void sentinel_advance(struct archive *a)
+enum result access_client_read(struct rpc *link, const struct cluster *c, uint64_t patience_ms, struct access_set *set, char why[ACCESS_WHY_MAX])
 {
-	(void)a;
+	(void)link, (void)c, (void)patience_ms, (void)set, (void)why;
+	return RESULT_OK;
 }
 
-/* The first round of a new process.  since: when the table's recovery was turned on.  Returns what it publishes. */
-static struct restorable_time first_round(uint64_t since, bool confirms)
+/* The first round of a new process.  on: when the table's recovery was turned on.  Returns the row that it leaves. */
+static struct coverage first_round(uint64_t on, bool confirms)
 {
-	struct restorable_time *v, published;
 	struct round r;
-	size_t n;
 
+	since = on;
 	round_init(&r, &bench);
-	CHECK_INT(round_list(&r), 0);
-	CHECK_INT(round_load(&r), 0);
-	if (r.tables != NULL) {
+	CHECK_INT(round_begin(&r), 0);
+	if (r.tables != NULL)
 		round_push(&r, &bench, r.tables, 0);
-		CHECK_INT(r.tables->code, 0);
-		CHECK_INT(r.tables->confirmed, confirms);
-		r.tables->since = since;
-	}
-	CHECK_INT(round_publish(&r, false), 0);
+	CHECK_INT(round_commit(&r), 0);
+	CHECK(r.tables == NULL || (r.tables->code == 0 && r.tables->confirmed == confirms));
 	round_fini(&r);
-	CHECK_INT(restorable_time_get(&bench, &v, &n), 0);
-	assert(n == 1);
-	published = v[0];
-	free(v);
-	return published;
+	return *row_of_table();
 }
 
 /* The table is followed, and restorable up to NOW + 1000. */
@@ -60,7 +66,8 @@ static void start(struct push *p)
 {
 	bench_open();
 	bench.link = rpc_open(bench_dir, &bench.cluster);
-	has_recovery = true;
+	recovery = is_listed = true;
+	since = 0;
 	for (size_t i = 0; i < 2; i++) {
 		fake[i] = (struct leader_fake){ .wall = NOW };
 		append(&fake[i], 0);
@@ -127,12 +134,37 @@ TEST(a_table_without_recovery_is_not_followed)
 	struct push p;
 
 	start(&p);
-	has_recovery = false;
+	recovery = false;
 	CHECK(!first_round(0, false).followed);
 	stop(&p);
 }
 
-CHECK_MAIN(X(a_table_stays_followed_while_a_new_process_cannot_confirm_it)
-           X(a_table_stays_followed_while_it_awaits_the_snapshot_after_a_gap)
-           X(a_table_whose_recovery_begins_again_is_not_followed_until_its_snapshots)
-           X(a_table_without_recovery_is_not_followed))
+TEST(a_table_is_dropped_only_if_autoadmin_says_so_and_not_before_its_restorable_time)
+{
+	struct push p;
+	uint64_t dropped;
+
+	start(&p);
+	is_listed = false;
+	presence = CONTROL_PLANE_UNKNOWN;
+	CHECK_INT(first_round(NOW, false).dropped, 0);
+	presence = CONTROL_PLANE_PRESENT;
+	CHECK_INT(first_round(NOW, false).dropped, 0);
+	presence = CONTROL_PLANE_GONE;
+	CHECK_INT(census_run(&bench), 0);
+	dropped = row_of_table()->dropped;
+	CHECK(dropped > NOW + 1000 && !row_of_table()->followed);
+	CHECK_INT(first_round(NOW, false).dropped, dropped);
+	stop(&p);
+}
+
+#define IN_BOTH_FORMATS \
+	X(a_table_stays_followed_while_a_new_process_cannot_confirm_it) \
+	X(a_table_stays_followed_while_it_awaits_the_snapshot_after_a_gap) \
+	X(a_table_whose_recovery_begins_again_is_not_followed_until_its_snapshots) \
+	X(a_table_without_recovery_is_not_followed) \
+	X(a_table_is_dropped_only_if_autoadmin_says_so_and_not_before_its_restorable_time)
+
+CHECK_MAIN(IN_BOTH_FORMATS
+	bench.cluster.level = FORMAT_LEVEL_MANIFEST;
+	IN_BOTH_FORMATS)
