@@ -222,7 +222,7 @@ static int explain_missing(const struct pitr *p, const struct replay *log)
 	struct buf wanted = { 0 }, why = { 0 };
 
 	timestamp_print(&wanted, restore_plan_begins(&log->plan));
-	if (restore_plan_begins(&log->plan) < p->coverage.floor) {
+	if (restore_plan_begins(&log->plan) < p->coverage.floor && !log->plan.is_backup) {
 		buf_fmt(&why, "%.*s is before the earliest restorable time, ", BYTES_ARG(wanted));
 		timestamp_print(&why, p->coverage.floor);
 	} else {
@@ -262,7 +262,7 @@ static int run_replay(const struct pitr *p, struct replay *log, void (*reset)(vo
 		code = replay_run(log);
 	if (code != DDB_EXIT_WINDOW)
 		return code;
-	code = newest.snapshot != NULL ? find_backup(log->a, p->table.id, newest.time, &log->plan.is_backup) : 0;
+	code = find_backup(log->a, p->table.id, newest.time, &log->plan.is_backup);
 	reset(log->arg);
 	if (code == 0)
 		code = log->plan.is_backup ? make_plan(p, log) : DDB_EXIT_WINDOW;
