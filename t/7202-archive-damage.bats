@@ -284,7 +284,7 @@ begins_after() { # TIME
 	own_cluster
 	backed_up moved
 	ddb recovery moved on
-	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	wait_for archive_has followed
 	ddb put moved '{"id":"1","v":1}'
 	time=$(date +%s.%N)
 	mv "$DDB_HOME/archive" "$DDB_HOME/away"

@@ -52,7 +52,7 @@ is_reported() {
 	expect_faults
 	begin
 	ddb recovery tab on
-	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	wait_for archive_has followed
 	earliest=$(window .EarliestRestorableDateTime)
 	FOLLOWER=$(follower)
 	kill -STOP "$FOLLOWER"
@@ -127,7 +127,7 @@ is_reported() {
 		ddb-archive push tab
 		before=${before:-$EPOCHREALTIME}
 	done
-	part=$(find "$DDB_HOME/archive" -name 00000000)
+	part=$(find "$DDB_HOME/archive" -name '00000000*' -path '*/snap/*/*')
 	find "${part%/snap/*}/log" -type f | sort | tail -n 2 | head -n 1 | xargs rm
 	ddb-archive mend tab
 	wait_for is_reported
@@ -150,7 +150,7 @@ items_at() { # TIME
 	expect_faults
 	begin
 	ddb recovery tab on
-	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	wait_for archive_has followed
 	FOLLOWER=$(follower)
 	kill -STOP "$FOLLOWER"
 	first=$EPOCHREALTIME
@@ -190,7 +190,7 @@ items_at() { # TIME
 	own_clocks
 	begin
 	ddb recovery tab on
-	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	wait_for archive_has followed
 	FOLLOWER=$(follower)
 	kill -STOP "$FOLLOWER"
 	ddb update tab first --set a=1

@@ -29,7 +29,7 @@ is_archived() { # TABLE
 	local table
 	cluster_start
 	followed former old
-	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	wait_for archive_has followed
 	ddb recovery former off
 	followed new
 	ddb put old '{"id":"last"}'
@@ -49,7 +49,7 @@ is_archived() { # TABLE
 @test "down: says that the archive cannot be written, and the next run makes up for it" {
 	cluster_start --replicas 1
 	followed tab
-	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	wait_for archive_has followed
 	ddb put tab '{"id":"last"}'
 	mv "$DDB_HOME/archive" "$TEMP/away"
 	wait_for break_archive
@@ -108,14 +108,14 @@ is_archived() { # TABLE
 }
 
 has_definitions() { # COUNT
-	[ "$(find "$DDB_HOME/archive" -path '*/def/*' | wc -l)" -eq "$1" ]
+	[ "$(archive_rows t/ | grep -c /def/)" -eq "$1" ]
 }
 
 # bats test_tags=long
 @test "recovery off: the last write is archived, and so is the setting" {
 	cluster_start --replicas 1
 	followed tab
-	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	wait_for archive_has followed
 	ddb put tab '{"id":"last"}'
 	ddb recovery tab off
 	wait_for has_definitions 2
@@ -131,7 +131,7 @@ has_definitions() { # COUNT
 @test "recovery off: the shutdown finishes a last push that it has cut off" {
 	DDB_FAULT=push.last:delay=600s cluster_start --replicas 1
 	followed tab
-	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	wait_for archive_has followed
 	ddb put tab '{"id":"last"}'
 	ddb recovery tab off
 	wait_for grep 'fault push.last' "$DDB_HOME/log/archive.log"
@@ -154,6 +154,30 @@ has_definitions() { # COUNT
 	run -0 ddb down
 	assert_output ''
 	is_archived tab
+}
+
+@test "drop: a shutdown right after it leaves the table marked as dropped, though it only has backups" {
+	cluster_start --replicas 1
+	ddb create tab --key id
+	ddb create other --key id
+	ddb backup tab
+	ddb backup other
+	ddb drop tab --yes
+	ddb down
+	archive_has dropped 1
+	archive_has followed 0
+}
+
+# bats test_tags=long
+@test "drop, recovery off: the archive learns of both while no table is followed" {
+	cluster_start --replicas 1
+	followed tab
+	wait_for archive_has followed
+	ddb recovery tab off
+	wait_for archive_has followed 0
+	archive_has dropped 0
+	ddb drop tab --yes
+	wait_for archive_has dropped 1
 }
 
 # bats test_tags=long

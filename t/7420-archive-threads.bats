@@ -54,14 +54,13 @@ start_earlier() {
 	ddb-archive push bench
 	ddb put bench '{"pk":"later"}'
 	restores_whole
-	assert_equal "$(formats_of '*/snap/*/0000000?')" 'ddb archive 2'
+	assert_equal "$(formats_of '*/snap/*/0000000?-*')" 'ddb archive 2'
 	assert_equal "$(formats_of '*/log/*')" 'ddb archive 2'
-	assert_equal "$(formats_of '*/def/*')" 'ddb archive 1'
 	ddb-archive verify
-	truncate -s 1000 "$DDB_HOME"/archive/*/t/*/g/*/snap/*/0000000[23]
+	truncate -s 1000 "$DDB_HOME"/archive/*/t/*/g/*/snap/*/0000000[23]-*
 	run -1 ddb-archive restore bench --as damaged
-	assert_output --partial '/00000002 is damaged'
-	refute_output --partial '/00000003'
+	assert_output --regexp '/00000002-[-0-9a-f]+ is damaged'
+	refute_output --partial '/00000003-'
 }
 
 # bats test_tags=long
@@ -72,7 +71,7 @@ start_earlier() {
 	in_bucket key
 	bucket_set refuse 'PUT .*/snap/.*/00000002'
 	run -5 in_bucket push bench
-	assert_equal "$(bucket_count 'PUT .*/end')" 0
+	assert_no_output in_bucket list --snapshots --json
 	bucket_set refuse
 	overlaps 3 'PUT .*/snap/.*/0000000[1-3]' in_bucket push bench
 	overlaps 3 'GET .*/snap/.*/0000000[1-3]' in_bucket restore bench --as copy
@@ -92,7 +91,7 @@ start_earlier() {
 	assert_equal "$(wc -l <~/asked)" 1
 	assert_equal "$(bucket_count 'PUT .*/_tmp/once')" 2
 	assert_equal "$(bucket_count 'LIST .*/key/')" 1
-	bytes=$(bucket_repo list | awk '/\/00000000$/ { sum += $1 } END { print sum }')
+	bytes=$(bucket_repo list | awk '/\/00000000-/ { sum += $1 } END { print sum }')
 	began_us=${EPOCHREALTIME/[.,]/}
 	in_bucket restore bench --as copy --limit-rate "$bytes"
 	assert [ $((${EPOCHREALTIME/[.,]/} - began_us)) -ge 900000 ]
@@ -102,7 +101,7 @@ start_earlier() {
 	local pid
 	bucket_start
 	fake_does overwrite
-	cluster_start --replicas 1 --no-throttle
+	cluster_start --replicas 1 --no-throttle --format-level 10
 	ddb bench --items 100 --load --duration 0 >/dev/null
 	bucket_set hold 'PUT .*/snap/'
 	in_bucket push bench 3>&- &

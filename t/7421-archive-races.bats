@@ -43,8 +43,9 @@ has_archived() { # ID
 		ddb restore "$backup" --as "copy-$i"
 	done
 	ddb-archive export one --bucket test --prefix out
+	i=$(ddb-archive list two --segments --json | wc -l)
 	ddb-archive prune
-	bucket_saw '^PUT .*/merged/'
+	[ "$(ddb-archive list two --segments --json | wc -l)" -lt "$i" ]
 	ddb-archive verify
 	ddb-archive mend --backups
 	write_both last

@@ -36,8 +36,8 @@ is_flushed_after() { # TABLE TIME
 	[[ $(restorable_until "$1") > $2 ]]
 }
 
-@test "wrong clocks: a flush that is a year ahead costs a dropped table no time, and leaves no name behind" {
-	local time name
+@test "wrong clocks: a flush that is a year ahead costs a dropped table no time, and moves no other time ahead" {
+	local time
 	bucket_start
 	begin
 	bucket_use
@@ -51,8 +51,7 @@ is_flushed_after() { # TABLE TIME
 	run -0 restorable_until dropped
 	refute [ "$output" \< "${time:?}" ]
 	ddb down
-	name=$(bucket_repo list | sed -En 's|.*[0-9a-f]{32}/reach/([0-9a-f]{16}).*|\1|p')
-	[ $((0x$name / 1000000)) -lt $((EPOCHSECONDS + 60)) ]
+	[[ $(restorable_until music) < $(date -u -d '+1 minute' +%FT%T) ]]
 }
 
 latest_restorable() {

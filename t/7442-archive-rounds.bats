@@ -63,33 +63,66 @@ ids_of() { # TABLE
 	[ "$(bucket_at_once /g/)" -gt 4 ]
 }
 
-# bats test_tags=long
-@test "rounds: a checkpoint that is outdated or damaged loses no write" {
-	local name
+@test "rounds: the first flush of several tables takes one commit, and so does one without writes" {
+	local table
 	flushed_tables
-	ddb put one '{"id":"1"}'
-	in_bucket snapshot one
-	ddb put one '{"id":"2"}'
-	in_bucket flush
-	name=$(bucket_repo list | grep -oE '[0-9a-f]{32}/chains/[0-9a-f]+')
-	bucket_repo delete "$name"
-	echo damaged | bucket_repo put "$name"
-	ddb put one '{"id":"3"}'
-	in_bucket flush
-	assert_equal "$(ids_of one)" '1 2 3'
-	in_bucket verify
+	for table in four five six; do
+		ddb create $table --key id
+		ddb put $table '{"id":"1"}'
+	done
+	for _ in first idle; do
+		bucket_forget
+		in_bucket flush
+		assert_equal "$(bucket_count '^PUT .*/commit/')" 1
+	done
+	assert_equal "$(touched t) $(ids_of six)" '0 1'
+}
+
+# bats test_tags=long
+@test "rounds: the partitions of a wide table are archived concurrently, in one commit" {
+	flushed_tables
+	ddb create wide --key id --provisioned 1:64000
+	printf '{"id":"%s"}\n' {1..2000} | ddb put wide -
+	bucket_set delay 200
+	in_bucket push wide
+	[ "$(bucket_count '^PUT .*/snap/')" -ge 64 ]
+	[ "$(bucket_at_once /snap/)" -gt 8 ]
+	assert_equal "$(bucket_count '^PUT .*/commit/')" 1
+}
+
+# bats test_tags=long
+@test "rounds: a flush continues the snapshot of another process, also without a manifest" {
+	local level
+	bucket_start
+	for level in 10 11; do
+		DDB_HOME_WANTED=$TEMP/$level cluster_start --replicas 1 --format-level $level
+		ddb create one --key id
+		in_bucket flush
+		ddb put one '{"id":"1"}'
+		in_bucket snapshot one
+		ddb put one '{"id":"2"}'
+		in_bucket flush
+		ddb put one '{"id":"3"}'
+		in_bucket flush
+		assert_equal "$(ids_of one)" '1 2 3'
+		in_bucket verify
+		ddb down
+	done
 }
 
 has_published() { # COUNT
-	[ "$(bucket_count '^PUT .*/[0-9a-f]{32}/reach/')" -ge "$1" ]
+	[ "$(bucket_count '^PUT .*/commit/')" -ge "$1" ]
 }
 
-# From one round to the next nothing is read or listed.  Nor does any host publish in between: 10 s is the product's timer.
+# No host commits between two rounds, 10 s being the product's timer.  Together they make less than one request per second.
 is_quiet() {
-	local began=$SECONDS
+	local began
+	bucket_forget
+	wait_for has_published 1 || return
+	began=$SECONDS
 	bucket_forget
 	wait_for has_published 2 || return
-	[ $((SECONDS - began)) -ge 9 ] && ! bucket_saw '/t/|/chains/|/intent/|/gap/|^(GET|LIST) .*/reach/'
+	[ $((SECONDS - began)) -ge 19 ] && [ "$(bucket_count)" -lt $((SECONDS - began)) ] && ! bucket_saw /t/
 }
 
 has_archived() { # ID

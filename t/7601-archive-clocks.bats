@@ -137,10 +137,6 @@ is_gone() { # ID
 	[[ $(ddb-archive list music --json | jq -r .to) < $(date -u -d '+1 minute' +%FT%T) ]]
 }
 
-is_followed() {
-	compgen -G "$DDB_HOME/archive/*/reach/*" >/dev/null
-}
-
 # bats test_tags=long
 @test "clocks: prune deletes nothing by a clock that is a year ahead" {
 	begin
@@ -149,7 +145,7 @@ is_followed() {
 	ddb-archive push music
 	put_all new
 	ddb-archive snapshot music
-	wait_for is_followed
+	wait_for archive_has followed
 	clock_set cron +8760h
 	TEST_CLOCK=cron run -0 ddb-archive prune --dry-run
 	assert_output --partial "the archive ends 365 days before this host's clock"
@@ -186,7 +182,7 @@ is_restorable_until() { # TIME, as date takes it
 }
 
 archive_has_leapt() {
-	is_followed && refute has_output -F 'the archive ends' ddb-archive prune --dry-run
+	archive_has followed && refute has_output -F 'the archive ends' ddb-archive prune --dry-run
 }
 
 system_backups() {
@@ -273,10 +269,6 @@ status_says() { # TEXT
 	wait_for ddb status
 }
 
-follows_both() {
-	[ "$(grep -aho Followed "$DDB_HOME"/archive/*/reach/* | wc -l)" -eq 2 ]
-}
-
 # recovered ARCHIVE: the ids that a new cluster gets of both tables.
 recovered() {
 	ddb-archive recover --repo "dir:$TEMP/$1" >&2
@@ -292,7 +284,7 @@ recovered() {
 	ddb create other --key id
 	ddb recovery music on
 	ddb recovery other on
-	wait_for follows_both
+	wait_for archive_has followed 2
 	follower=$(pgrep -f "ddb-archive push --home $DDB_HOME .*--follow")
 	kill -STOP "$follower"
 	clock_set all +10m
@@ -305,7 +297,7 @@ recovered() {
 	cp -r "$DDB_HOME/archive" "$TEMP/whole"
 	kill -CONT "$follower"
 	ddb down
-	refute compgen -G "$DDB_HOME/archive/*/intent/*"
+	archive_has intents 0
 	DDB_HOME_WANTED=$TEMP/second cluster_start --replicas 1
 	assert_no_output recovered half
 	assert_equal "$(recovered whole)" 'music other'
@@ -317,7 +309,7 @@ recovered() {
 	begin --replicas 1
 	ddb create other --key id
 	ddb recovery music on
-	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	wait_for archive_has followed
 	follower=$(pgrep -f "ddb-archive push --home $DDB_HOME .*--follow")
 	kill -STOP "$follower"
 	ddb recovery other on
@@ -338,7 +330,7 @@ recovered() {
 	cluster_start --replicas 1
 	ddb create music --key id
 	ddb recovery music on
-	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	wait_for archive_has followed
 	refute status_says leapt
 	clock_set all 0
 	wait_for status_says 'if they were behind, a restore to an earlier time has writes'

@@ -176,7 +176,7 @@ is_never_before_and_after() { # SECONDS SECONDS
 }
 
 time_stays_after_a_stall() { # DURATION
-	local before published
+	local before
 	expect_faults
 	DDB_HOME_WANTED=$TEMP/b DDB_FAULT=push.floor:delay=$1:2+ cluster_start
 	ddb create notes --key id
@@ -189,8 +189,8 @@ time_stays_after_a_stall() { # DURATION
 	wait "$PIDS"
 	PIDS=
 	before=$(restorable)
-	published=$(ls "$DDB_HOME"/archive/*/reach)
-	wait_for differs "$published" ls "$DDB_HOME"/archive/*/reach
+	rm "$DDB_HOME/run/archived" # each round leaves this after its commit
+	wait_for test -e "$DDB_HOME/run/archived"
 	[ "$(restorable)" -ge "$before" ]
 }
 

@@ -167,6 +167,18 @@ break_archive() {
 	rm -rf "$DDB_HOME/archive" && touch "$DDB_HOME/archive" && [ -f "$DDB_HOME/archive" ]
 }
 
+# archive_rows [OPTION...] [PREFIX]: the keys in the archive's manifest (t/tools/rows).
+archive_rows() {
+	"$DDB_ROOT/build/rel/t/tools/rows" "$@"
+}
+
+# archive_has STATE [COUNT]: so many of the archive's tables are followed, or dropped, or have intents.  The default is one or more.
+archive_has() {
+	local n
+	n=$(archive_rows --state table/ | grep -cw "$1") || :
+	[ "$n" -eq "${2:-$n}" ] && [ "$n" -ge "${2:-1}" ]
+}
+
 # preload NAME: the programs that the test starts from now on load the library t/tools/preload/NAME.c, too.
 preload() {
 	local library=$DDB_ROOT/build/rel/t/tools/$1.so

@@ -4,11 +4,26 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "cmd/ddb-archive/folder/rows.h"
+#include "cmd/ddb-archive/manifest/coverage.h"
+
+static void print_state(const struct manifest_row *row)
+{
+	struct coverage c;
+
+	if (coverage_decode(row->head, &c))
+		printf("%s%s%s%s\n", row->key, c.followed ? " followed" : "", c.dropped > 0 ? " dropped" : "",
+		       c.intents > 0 ? " intents" : "");
+	coverage_fini(&c);
+}
 
 int main(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	const struct opt opts[] = { ARCHIVE_OPTS(o), OPT_END };
+	bool state = false;
+	const struct opt opts[] = {
+		ARCHIVE_OPTS(o),
+		OPT_FLAG(0, "state", "for table/: say which are followed, dropped, or have intents", &state), OPT_END
+	};
 	const struct opt_usage usage = {
 		.program = "rows", .operands = "[PREFIX]", .what = "print keys of rows", .opts = opts, .operands_max = 1
 	};
@@ -21,7 +36,10 @@ int main(int argc, char **argv)
 	i = opt_parse(&usage, argc, argv);
 	r = rows_begin(&a, "%s", i < argc ? argv[i] : "");
 	for (r.code = archive_open(&a, &o); rows_next(&r); n++)
-		puts(r.row.key);
+		if (state)
+			print_state(&r.row);
+		else
+			puts(r.row.key);
 	code = rows_end(&r);
 	archive_close(&a);
 	return code == 0 && n == 0 ? DDB_EXIT_NEGATIVE : code;

@@ -45,17 +45,12 @@ int chain_find_snapshot(struct archive *a, uint64_t table, uint64_t group, uint6
 	return rows_end(&r);
 }
 
-bool chain_has_gap_before(struct bytes end)
-{
-	return attr_number(end, "Begins") > 0;
-}
-
 static void set_snapshot(struct chain *c, uint64_t slot, struct bytes end)
 {
 	c->snapshot = slot;
 	c->snapshot_bytes = attr_number(end, "Bytes");
 	c->snapshot_time = attr_number(end, "Time");
-	c->begins = chain_has_gap_before(end);
+	c->begins = attr_number(end, "Begins") > 0;
 }
 
 static void set_before(struct chain *c, struct bytes sum)
@@ -353,6 +348,8 @@ static bool continues(const struct chain *c, const struct chain *now)
 {
 	if (now->next < c->stored.next || now->snapshot < c->stored.snapshot)
 		return false;
+	if (now->snapshot > c->stored.snapshot && chain_awaits_snapshot(c))
+		return false; /* another process has taken it */
 	if (now->next == c->next && now->time > 0 && c->time > 0 && now->time != c->time)
 		return false; /* another entry in the same slot; the next loading compares it with the leader's */
 	return now->whole == c->whole || (now->whole == c->stored.whole && now->next == c->stored.next);

@@ -92,8 +92,6 @@ int chain_check(struct archive *a, struct chain *c);
 int chain_enter(struct archive *a, const struct chain *c);
 void chain_settle(struct chain *c);
 
-/* Is the snapshot with this end the first, or does it follow a gap? */
-bool chain_has_gap_before(struct bytes end);
 bool chain_is_gap(struct bytes head); /* of a segment */
 /* Are the entries well formed, and of the slots and times that the head names? */
 bool chain_entries_match(struct bytes head, struct bytes entries);

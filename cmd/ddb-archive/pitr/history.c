@@ -34,6 +34,25 @@ uint64_t history_whole(const struct coverage *c, uint64_t time)
 	return MIN(time, coverage_merge_intents(c).own);
 }
 
+void history_explain(struct buf *why, struct bytes name, const struct coverage_range *r, uint64_t from, uint64_t to)
+{
+	buf_fmt(why, "table %.*s can be restored to times up to ", BYTES_ARG(name));
+	timestamp_print(why, from);
+	if (to != COVERAGE_OPEN) {
+		buf_str(why, " and from ");
+		timestamp_print(why, to);
+		buf_str(why, " on, or to the latest time");
+	}
+	buf_str(why, to != COVERAGE_OPEN ? "; in between " : "; after that ");
+	if (r->kind == COVERAGE_GAP)
+		buf_str(why, "its archive has a gap; see `ddb-archive list --gaps`");
+	else if (r->kind == COVERAGE_DAMAGE)
+		buf_fmt(why, "its archive is damaged: %s", r->why);
+	else
+		buf_str(why, "its timestamps are ahead or behind, because clocks were set back; see CLOCKS in "
+		             "ddb-archive(8)");
+}
+
 /* Ranges that overlap count as one. */
 int history_check(const struct archive *a, const struct coverage *c, struct bytes name, unsigned kinds, uint64_t time)
 {
@@ -47,21 +66,7 @@ int history_check(const struct archive *a, const struct coverage *c, struct byte
 		from = more->from;
 	for (to = r->to; (more = coverage_range_at(c, kinds, to)) != NULL;)
 		to = more->to;
-	buf_fmt(&why, "table %.*s can be restored to times up to ", BYTES_ARG(name));
-	timestamp_print(&why, from);
-	if (to != COVERAGE_OPEN) {
-		buf_str(&why, " and from ");
-		timestamp_print(&why, to);
-		buf_str(&why, " on, or to the latest time");
-	}
-	buf_str(&why, to != COVERAGE_OPEN ? "; in between " : "; after that ");
-	if (r->kind == COVERAGE_GAP)
-		buf_str(&why, "its archive has a gap; see `ddb-archive list --gaps`");
-	else if (r->kind == COVERAGE_DAMAGE)
-		buf_fmt(&why, "its archive is damaged: %s", r->why);
-	else
-		buf_str(&why, "its timestamps are ahead or behind, because clocks were set back; see CLOCKS in "
-		              "ddb-archive(8)");
+	history_explain(&why, name, r, from, to);
 	archive_error(a, DDB_EXIT_WINDOW, "%.*s", BYTES_ARG(why));
 	buf_fini(&why);
 	return DDB_EXIT_WINDOW;

@@ -24,6 +24,8 @@ uint64_t history_whole(const struct coverage *c, uint64_t time);
  * DDB_EXIT_WINDOW.  name: of the table.  Time 0 always passes.
  */
 int history_check(const struct archive *a, const struct coverage *c, struct bytes name, unsigned kinds, uint64_t time);
+/* Append that message, for the times between `from` and `to` that r and its neighbours exclude. */
+void history_explain(struct buf *why, struct bytes name, const struct coverage_range *r, uint64_t from, uint64_t to);
 
 /* The periods of a table and of those that it continues, oldest first.  The caller frees *out. */
 int history_periods(struct archive *a, uint64_t table, struct coverage_period **out, size_t *n);

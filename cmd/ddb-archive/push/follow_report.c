@@ -8,8 +8,8 @@
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "folder/tables.h"
-#include "format/ahead_range.h"
 #include "format/health_pipe.h"
+#include "pitr/history.h"
 #include "settings/settings_archive.h"
 
 #define FAILURES_MAX 3 /* consecutive rounds; a split or an election costs one */
@@ -21,8 +21,8 @@ static void report_ahead(const struct round_table *t)
 	while (t != NULL && t->p.ahead.range.to == 0)
 		t = t->hh.next;
 	if (t != NULL)
-		ahead_range_explain(&text, bytes_str(t->name),
-		                    (struct ahead_range){ t->p.ahead.range.from, t->p.ahead.range.to });
+		history_explain(&text, bytes_str(t->name), &(struct coverage_range){ .kind = COVERAGE_CLOCK },
+		                t->p.ahead.range.from, t->p.ahead.range.to);
 	buf_u8(&text, 0);
 	health_pipe_send(HEALTH_PIPE_AHEAD, (const char *)text.p);
 	buf_fini(&text);

@@ -137,14 +137,15 @@ static int check_table(struct archive *a, struct push *p, const struct coverage 
 	return code;
 }
 
-static bool enters_definition(const struct push *p, bool is_done)
-{
-	return p->version != p->location.table.version && (!p->is_last || is_done);
-}
-
+/* Has the last run staged the logs of all partitions? */
 static bool is_done(const struct push *p)
 {
 	return p->confirmed > 0 || p->due;
+}
+
+static bool enters_definition(const struct push *p, bool has_all_logs)
+{
+	return p->version != p->location.table.version && (!p->is_last || has_all_logs);
 }
 
 static int enter_table(struct archive *a, const struct push *p, struct coverage *row)

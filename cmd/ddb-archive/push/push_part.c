@@ -576,24 +576,24 @@ static int begin_chain(const struct push_part *o)
  */
 static int exclude_lost_times(const struct push_part *o)
 {
+	const struct chain *c = o->c;
+	bool has_log_before = c->first > 0 || (c->snapshot > 0 && c->whole > c->snapshot);
 	struct coverage row;
 	uint64_t news;
-	int code = tables_get(o->a, o->c->table, &row);
+	int code = tables_get(o->a, c->table, &row);
 
-	if (code == 0 && row.floor > 0 && !o->c->due &&
-	    coverage_range_at(&row, COVERAGE_LOST, COVERAGE_OPEN - 1) == NULL)
-		code = push_commit_gap(
-			o, o->c->whole > o->c->snapshot || o->c->first > 0 ? UINT64_MAX : o->c->snapshot_time, &news);
+	if (code == 0 && row.floor > 0 && !c->due && coverage_range_at(&row, COVERAGE_LOST, COVERAGE_OPEN - 1) == NULL)
+		code = push_commit_gap(o, has_log_before ? UINT64_MAX : c->snapshot_time, &news);
 	coverage_fini(&row);
 	return code;
 }
 
 static int take_snapshot(const struct push_part *o, uint64_t *restorable_time)
 {
-	int code = chain_awaits_snapshot(o->c) ? exclude_lost_times(o) : 0;
+	int code = o->c->next == 0 ? begin_chain(o) : 0;
 
-	if (code == 0 && o->c->next == 0)
-		code = begin_chain(o);
+	if (code == 0 && chain_awaits_snapshot(o->c))
+		code = exclude_lost_times(o);
 	if (code != 0)
 		return code;
 	hold_logs(o);

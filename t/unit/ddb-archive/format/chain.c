@@ -113,22 +113,23 @@ TEST(a_slower_writer_follows_a_faster_one)
 	}
 }
 
-TEST(other_entries_in_the_same_slots_are_refused)
+/* The writer then loads the chain, and compares its last entry with the leader's. */
+TEST(another_entry_in_the_same_slot_is_not_committed)
 {
-	struct buf other = { 0 };
-	struct chain a, b;
+	BENCH_IN_BOTH_FORMATS {
+		struct buf other = { 0 };
+		struct chain a = begin(), b = a;
+		int code;
 
-	bench_open();
-	a = begin();
-	b = a;
-	CHECK_INT(append(&a, 1, 3), 0);
-	add_entry(&other, 1, "a", 1);
-	add_entry(&other, 2, "a", 7);
-	CHECK_INT(chain_append(&bench, &b, buf_view(&other)), DDB_EXIT_NEGATIVE);
-	CHECK_INT(b.next, 1);
-	CHECK_STR(items_at(3000), "a=3 ");
-	buf_fini(&other);
-	bench_close();
+		CHECK_INT(append(&a, 1, 2), 0);
+		add_entry(&other, 1, "a", 1);
+		add_entry(&other, 7, "a", 7);
+		code = chain_add_entries(&bench, &b, buf_view(&other));
+		CHECK_INT(code == 0 ? folder_commit(&bench, enter_chain_of_bench, &b) : code, CHAIN_OUTDATED);
+		CHECK_STR(items_at(2000), "a=2 ");
+		chain_fini(&b);
+		buf_fini(&other);
+	}
 }
 
 TEST(entries_that_make_no_sense_are_refused)
@@ -247,21 +248,18 @@ TEST(a_snapshot_and_the_log_behind_it)
 
 TEST(the_newest_snapshot_before_the_time_is_used)
 {
-	char *group;
 	struct buf end = { 0 };
 	uint64_t slot;
 
 	bench_open();
-	group = archive_group(&bench, TABLE, bench_group);
 	put_snapshot(1, 500, "a", 100);
 	put_snapshot(5, 4500, "a", 500);
 	put_snapshot(9, 8500, "a", 900);
 	for (uint64_t time = 0; time < 10000; time += 500) {
-		CHECK_INT(chain_snapshot(&bench, group, time, &slot, &end), 0);
+		CHECK_INT(chain_find_snapshot(&bench, TABLE, bench_group, time, &slot, &end), 0);
 		CHECK_INT(slot, time < 500 ? 0 : time < 4500 ? 1 : time < 8500 ? 5 : 9);
 	}
 	buf_fini(&end);
-	free(group);
 	bench_close();
 }
 
@@ -379,7 +377,7 @@ TEST(locks_are_no_items)
 }
 
 CHECK_MAIN(X(an_empty_archive_has_no_chain) X(segments_follow_each_other) X(a_slower_writer_follows_a_faster_one)
-	X(other_entries_in_the_same_slots_are_refused) X(entries_that_make_no_sense_are_refused) X(a_damaged_last_segment_is_written_again)
+	X(another_entry_in_the_same_slot_is_not_committed) X(entries_that_make_no_sense_are_refused) X(a_damaged_last_segment_is_written_again)
 	X(a_gap_is_never_restored_over)
 	X(a_time_is_not_called_lost_while_the_backups_cannot_be_listed) X(a_snapshot_and_the_log_behind_it) X(the_newest_snapshot_before_the_time_is_used)
 	X(a_snapshot_in_the_middle_of_a_segment) X(the_later_of_two_snapshots_ends_first) X(segments_that_overlap) X(segments_that_overlap_and_end) X(locks_are_no_items))

@@ -806,6 +806,25 @@ TEST(no_time_is_entered_over_the_gap_of_another_process)
 	stop(&p);
 }
 
+TEST(a_gap_that_another_process_has_closed_is_not_opened_again)
+{
+	struct push p;
+
+	start(&p);
+	append(&fake[0], 0);
+	fake[0].trimmed = fake[0].chosen;
+	p.log_only = true;
+	push_at(&p, NOW + 2000);
+	set_clocks(NOW + 3000);
+	push_elsewhere(false);
+	CHECK_INT(folder_refresh(&bench), 0);
+	CHECK_INT(push_commit_gap(&(struct push_part){ &bench, &p, p.location.part, p.chain, .lock = NULL }, UINT64_MAX, &(uint64_t){ 0 }), CHAIN_OUTDATED);
+	p.log_only = false;
+	push_at(&p, NOW + 4000);
+	CHECK(count_gaps() == 1 && row_of_table()->range->to < NOW + 4000);
+	stop(&p);
+}
+
 TEST(of_two_first_pushes_the_later_commit_continues_the_earlier_one)
 {
 	struct push p;
@@ -861,4 +880,5 @@ CHECK_MAIN(IN_BOTH_FORMATS
 	X(segments_may_overlap_those_of_a_faster_process)
 	X(nothing_is_entered_that_does_not_continue_the_manifest)
 	X(no_time_is_entered_over_the_gap_of_another_process)
+	X(a_gap_that_another_process_has_closed_is_not_opened_again)
 	X(of_two_first_pushes_the_later_commit_continues_the_earlier_one))
