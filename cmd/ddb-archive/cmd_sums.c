@@ -92,11 +92,24 @@ static int push_up_to(struct archive *a, const char *table, uint64_t partition, 
 	return DDB_EXIT_UNAVAILABLE;
 }
 
+/* The archive may have only an earlier table of that name. */
+static int open_history(struct archive *a, const char *name, struct pitr *out)
+{
+	struct location at;
+	int code;
+
+	if (locate_table(a->link, &a->cluster, name, &at) != RESULT_OK)
+		return pitr_find(a, name, out);
+	code = pitr_table(a, at.table.id, out);
+	locate_fini(&at);
+	return code;
+}
+
 static int digest_partition(struct summing *s, const char *table, uint64_t partition, uint64_t time)
 {
 	uint64_t begins;
 	size_t i = 0;
-	int code = pitr_find(&s->a, table, &s->pitr);
+	int code = open_history(&s->a, table, &s->pitr);
 
 	if (code == DDB_EXIT_NEGATIVE)
 		return DDB_EXIT_WINDOW; /* the table is not archived */
@@ -104,7 +117,7 @@ static int digest_partition(struct summing *s, const char *table, uint64_t parti
 	if (code == 0)
 		code = push_up_to(&s->a, table, partition, &time);
 	if (code == 0)
-		code = pitr_find(&s->a, table, &s->pitr); /* its partitions may have split since */
+		code = open_history(&s->a, table, &s->pitr); /* its partitions may have split since */
 	begins = history_window(&s->pitr.coverage).from;
 	if (code == 0 && (begins == 0 || begins > time))
 		return DDB_EXIT_WINDOW; /* the table's first snapshot is later */
