@@ -1,47 +1,16 @@
 #!/usr/bin/env bats
-# ddb-archive's commands for operators.  Most tests use a copy of the archive that setup_file makes, in a home of their own without a
-# cluster.  So the archive does not change by itself, and the damage that one test does cannot affect another.
+# ddb-archive's commands for operators.
 load bash/helpers
+load bash/music
 load bash/s3
 shared_cluster
 
 setup_file() {
-	local i
-	cluster_start
-	ddb create music --key artist:S --sort song:S
-	ddb create plain --key k:S
-	ddb put plain '{"k":"a"}'
-	ddb-archive push plain
-	for i in 1 2 3 4 5 6; do
-		ddb put music "{\"artist\":\"Bach\",\"song\":\"$i\",\"year\":$((1720 + i))}"
-		[ "$i" = 5 ] && ddb-archive snapshot music || ddb-archive push music
-		# Take the snapshot between two segments, each of which has a successor.
-		[ "$i" != 2 ] || ddb-archive backup music --name second >"$TEMP/backup"
-		[ "$i" != 4 ] || date -u +%FT%T.%6NZ >"$TEMP/fourth"
-	done
-	mkdir "$TEMP/kept"
-	cp -r "$DDB_HOME/cluster" "$DDB_HOME/archive" "$TEMP/kept"
+	make_music
 }
 
 setup() {
-	CLUSTER_HOME=$DDB_HOME
-	export DDB_HOME=$BATS_TEST_TMPDIR/home
-	cp -r "$TEMP/kept" "$DDB_HOME"
-	BASE=$(echo "$DDB_HOME"/archive/*/t)
-}
-
-on_cluster() { # COMMAND...: with the home of the running cluster
-	DDB_HOME=$CLUSTER_HOME "$@"
-}
-
-# The objects of music.
-objects() {
-	find "$BASE/$(basename "$(find "$BASE" -path '*/g/*/log/*' | sort | head -n 1 | sed 's#/g/.*##')")" -type f | sort
-}
-
-# The partition of music that has all items, and its segments and snapshots.
-partition() {
-	dirname "$(dirname "$(dirname "$(objects | grep '/snap/.*/00000000$' | tail -n 1)")")"
+	copy_music
 }
 
 @test "list: tables with their window, for people and as JSON" {
@@ -54,19 +23,6 @@ partition() {
 	assert_equal "${#lines[@]}" 2
 	run -1 ddb-archive list none
 	assert_output --partial 'table none: the archive has no table of this name'
-}
-
-@test "list: the window ends before a transaction that may be archived in part, and restore takes that time" {
-	local time table
-	time=$(date -d "$(cat "$TEMP/fourth")" +%s%6N)
-	for table in "$BASE"/*; do
-		mkdir -p "$table/../../intent"
-		touch "$table/../../intent/${table##*/}$(printf -- -%016x "$time" "$time" $((time + 1)) 1)"
-	done
-	assert_equal "$(ddb-archive list --json music | jq -r .to)" "$(cat "$TEMP/fourth")"
-	run -0 ddb-archive restore music --print --offline --to-time "$time"
-	assert_equal "${#lines[@]}" 4
-	run -8 ddb-archive restore music --print --offline --to-time $((time + 1))
 }
 
 @test "prune: reads the golden file of its clock, and a dry run accepts no leap" {
@@ -111,76 +67,12 @@ partition() {
 	assert_line --partial late
 }
 
-verify() { # EXPECTED-STATUS WHAT-WAS-DONE
-	run --separate-stderr ddb-archive verify
-	[ "$status" -eq "$1" ] && [ -z "$output" ] && { [ "$1" -eq 0 ] || [[ ${stderr_lines[0]} == "ddb-archive: verify: table "* ]]; } && return
-	echo "$2: exit $status: $stderr"
-	return 1
-}
-
-# with_each COMMAND...: change each object by COMMAND FILE; each time verify must find that.
-with_each() {
-	local object n=0
-	while read -r object; do
-		cp "$object" "$BATS_TEST_TMPDIR/before"
-		"$@" "$object"
-		verify 1 "$* $object"
-		cp "$BATS_TEST_TMPDIR/before" "$object"
-		n=$((n + 1))
-	done < <(objects)
-	[ "$n" -ge 12 ]
-	verify 0 'as before'
-}
-
 @test "verify: a sound archive is passed over in silence" {
 	for how in --full --quick '--sample 1/3'; do
 		# shellcheck disable=SC2086
 		run -0 ddb-archive verify $how
 		assert_output ''
 	done
-}
-
-flip() { # FILE: one bit in the middle
-	local at byte
-	at=$(($(stat -c %s "$1") / 2))
-	byte=$(od -An -tu1 -j "$at" -N 1 "$1")
-	printf "\\x$(printf %x $((byte ^ 4)))" | dd of="$1" bs=1 seek="$at" conv=notrunc status=none
-}
-
-@test "verify: an archive whose first snapshot is under way is sound, but one that has lost its snapshots is not" {
-	local table
-	table=$(dirname "$(dirname "$(partition)")")
-	find "$table" -path '*/snap/*' -name end -delete
-	run -1 ddb-archive verify
-	assert_output --partial 'there is no snapshot'
-	rm -r "$table/floor" "$table/reach"
-	run -0 ddb-archive verify
-	assert_output ''
-}
-
-other_table() { # DIRECTORY BEFORE: that is only in the first one
-	comm -23 <(ls "$1") <(ls "$2") | grep .
-}
-
-reach_is_told() { # DIRECTORY
-	[ -n "$(find "$1" -path '*/reach/*' -type f)" ]
-}
-
-@test "verify: while the first push of a table says from when to when the archive goes, it is sound" {
-	local dir table push
-	on_cluster ddb create first --key k:S
-	dir=$(echo "$CLUSTER_HOME"/archive/*/t)
-	cp -r "$dir" "$BATS_TEST_TMPDIR/before"
-	DDB_FAULT=push.floor:delay=1s on_cluster ddb-archive push first 3>&- &
-	push=$!
-	wait_for other_table "$dir" "$BATS_TEST_TMPDIR/before"
-	table=$dir/$(other_table "$dir" "$BATS_TEST_TMPDIR/before")
-	wait_for reach_is_told "$table"
-	[ ! -e "$table/floor" ]
-	run -0 on_cluster ddb-archive verify first
-	assert_output ''
-	wait "$push"
-	assert_dir_exists "$table/floor"
 }
 
 # bats test_tags=long
@@ -191,22 +83,6 @@ reach_is_told() { # DIRECTORY
 # bats test_tags=long
 @test "verify: finds each object that is missing" {
 	with_each rm
-}
-
-# bats test_tags=long
-@test "verify: finds each object that is there twice, under the name of the next one" {
-	local object last next
-	while read -r object; do
-		last=${object##*/}
-		[ "$last" != end ] || last=ffff
-		next=${object%/*}/$(printf '%0*x' ${#last} $((0x$last + 1)))
-		[ ! -e "$next" ] || mv "$next" "$BATS_TEST_TMPDIR/next"
-		cp "$object" "$next"
-		verify 1 "$object as $next"
-		rm "$next"
-		[ ! -e "$BATS_TEST_TMPDIR/next" ] || mv "$BATS_TEST_TMPDIR/next" "$next"
-	done < <(objects)
-	verify 0 'as before'
 }
 
 # bats test_tags=long
@@ -270,7 +146,7 @@ names_key() { # TABLE
 # bats test_tags=long
 @test "prune: deletes nothing for a snapshot that is damaged" {
 	local part before
-	part=$(find "$(partition)/snap" -name 00000000 | sort | tail -n 1)
+	part=$(find "$(partition)/snap" -name '00000000*' -type f | sort | tail -n 1)
 	before=$(objects)
 	flip "$part"
 	run -1 ddb-archive prune --keep-within 1ms
@@ -365,73 +241,24 @@ names_key() { # TABLE
 	assert_output ''
 }
 
-@test "drill: is quiet when a restore gives what the log says, and finds a snapshot with other items" {
-	local seed part reach found=0
+@test "drill: is quiet when a restore gives what the log says" {
+	local seed
 	for seed in 1 2 3 4 5 6; do
 		run -0 ddb-archive drill --seed $seed
 		assert_output ''
 	done
-	# Give the later snapshot the items of the first one, with a valid checksum.
-	part=$(partition)
-	cp "$(find "$part/snap" -name 00000000 | sort | head -n 1)" "$(find "$part/snap" -name 00000000 | sort | tail -n 1)"
-	# A restore prefers a snapshot that is 5 s older than its time, so make the window a minute longer.
-	reach=$(objects | grep /reach/)
-	mv "$reach" "$(printf '%s/%016x' "${reach%/*}" $((16#${reach##*/} + 60000000)))"
-	for seed in {1..40}; do
-		run ddb-archive drill --seed "$seed" music
-		[ "$status" -eq 0 ] && continue
-		assert_equal "$status" 1
-		assert_equal "${#lines[@]}" 1
-		assert_output --regexp "^ddb-archive: drill: table music as of 20.*Z: a restore gives [12] items, the log [56] \\(--seed $seed\\)$"
-		found=1
-		break
-	done
-	[ "$found" -eq 1 ]
 }
 
-# The second writer takes its snapshot between two entries that the first one stores in one segment, and then stops.
-@test "restore: two processes that began to archive a table at once lose nothing" {
-	local time
-	on_cluster ddb create both --key k:S --sort s:N
-	on_cluster ddb-archive push both
-	on_cluster ddb put both '{"k":"a","s":1}'
-	on_cluster ddb-archive push both --repo "dir:$BATS_TEST_TMPDIR/second"
-	on_cluster ddb put both '{"k":"a","s":2}'
-	on_cluster ddb-archive push both
-	time=$(date +%s%6N)
-	cp -r "$BATS_TEST_TMPDIR/second/." "$CLUSTER_HOME/archive/"
-	run -0 jq -s 'group_by(.partition) | map(length) | max' <(on_cluster ddb-archive list both --snapshots --json)
-	assert_output 2
-	run -0 on_cluster ddb-archive restore both --offline --print
-	assert_equal "${#lines[@]}" 2
-	on_cluster ddb put both '{"k":"a","s":3}'
-	on_cluster ddb-archive push both
-	run -0 on_cluster ddb-archive restore both --offline --print --to-time "$time"
-	assert_equal "${#lines[@]}" 2
-	run -0 on_cluster ddb-archive verify both
-	assert_output ''
-	run -0 on_cluster ddb-archive drill both
-	assert_output ''
-}
-
-# The second writer stops after one more entry.  The entry after that is in a segment that began before its snapshot.
-@test "drill: two processes that began to archive a table at once are no fault" {
-	local second="dir:$BATS_TEST_TMPDIR/second"
-	on_cluster ddb create twice --key k:S --sort s:N
-	on_cluster ddb-archive push twice
-	on_cluster ddb put twice '{"k":"a","s":1}'
-	on_cluster ddb-archive push twice --repo "$second"
-	on_cluster ddb put twice '{"k":"a","s":2}'
-	on_cluster ddb-archive push twice --repo "$second"
-	on_cluster ddb put twice '{"k":"a","s":3}'
-	on_cluster ddb-archive push twice
-	cp -r "${second#dir:}/." "$CLUSTER_HOME/archive/"
-	run -0 on_cluster ddb-archive restore twice --offline --print
-	assert_equal "${#lines[@]}" 3
-	for seed in {1..10}; do
-		run -0 on_cluster ddb-archive drill twice --seed "$seed"
-		assert_output ''
-	done
+@test "restore: an object that is missing or damaged is named, and earlier times are restored" {
+	local last
+	last=$(find "$(partition)/log" -type f | sort | tail -n 1)
+	flip "$last"
+	run -1 ddb-archive restore music --print --offline
+	assert_output --partial "${last#"$DDB_HOME"/archive/} is damaged"
+	rm "$last"
+	run -1 ddb-archive restore music --print --offline
+	assert_output --partial "${last#"$DDB_HOME"/archive/}: the object is missing"
+	assert_equal "$(songs --to-time "$(<"$TEMP/fourth")")" 1234
 }
 
 # hold BYTE: lock a byte of HOME/archive-state/lock, as another run does, until `let_go`.

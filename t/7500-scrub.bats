@@ -180,19 +180,22 @@ mended() { # NODE
 }
 
 @test "scrub: a wrong value under right checksums is found, in a replica and in the archive" {
-	local id
+	local id node
 	expect_faults
 	temp_dir
 	cluster_start
 	fill 500
 	ddb put items '{"id":7001,"v":"GOODVALUE"}'
 	ddb put items '{"id":7002,"v":"OTHERGOOD"}'
-	ddb-archive push items
 	into_runs
+	# The archive gets its wrong value from the replicas, which have it only while the snapshot is taken.
 	ddb down
+	for node in a b c; do plant_row "$node" OTHERGOOD OTHER_BAD; done
+	again
+	ddb-archive push items
+	ddb down
+	for node in a b c; do plant_row "$node" OTHER_BAD OTHERGOOD; done
 	plant_row b GOODVALUE BAD_VALUE
-	find "$DDB_HOME/archive" -type f \( -path '*/log/*' -o -path '*/snap/*' \) -exec \
-		"$DDB_ROOT/build/rel/t/tools/plant_object" OTHERGOOD OTHER_BAD {} +
 	again
 	run -1 ddb-scrub run --level reference --limit-rate 1G
 	assert_equal "${#lines[@]}" 2
