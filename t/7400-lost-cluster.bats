@@ -63,7 +63,10 @@ is_archived() { # TABLE TIME
 	assert_line --regexp '^people +followed .* common time +planned'
 	assert_no_output ddb tables
 	run -8 ddb-archive recover --repo "dir:$TEMP/archive" --to-time now
-	ddb-archive recover --repo "dir:$TEMP/archive" --json >"$TEMP/list"
+	assert_line --partial 'no common time later than'
+	run -0 ddb-archive recover --repo "dir:$TEMP/archive" --dry-run
+	assert_line --regexp '^kept +dropped .* not needed'
+	ddb-archive recover --repo "dir:$TEMP/archive" --dropped --json >"$TEMP/list"
 	assert_equal "$(jq -r 'select(.state == "followed").time' "$TEMP/list" | uniq -c | awk '{ print $1 }')" 2
 	earlier=$(jq -r 'select(.state == "dropped").as' "$TEMP/list")
 	assert_equal "$(ddb tables | xargs)" "kept $earlier notes people"
@@ -81,7 +84,7 @@ is_archived() { # TABLE TIME
 	ddb recovery people off
 	ddb drop people --yes
 	ddb drop kept --yes
-	find "$TEMP/archive" -name 00000000 | sort | tail -n 1 | xargs rm
+	find "$TEMP/archive" -path '*/snap/*' -name '00000000*' -type f | sort | tail -n 1 | xargs rm
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --to-time "$before" kept notes people
 	assert_output --partial 'table notes is left out: this cluster has one of that name'
 	assert_line --regexp '^kept +not followed .* left out'

@@ -86,9 +86,7 @@ int cmd_adopt(int argc, char **argv)
 	if (code == 0)
 		code = clusters_need_other(&old);
 	if (code == 0)
-		code = adopt_cluster(&a, &old, &tables);
-	if (code == 0 && rescued)
-		code = adopt_inherited(&a, &old);
+		code = adopt_cluster(&a, &old, rescued, &tables);
 	log_limit(o.quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
 	if (code == 0)
 		log_info("this cluster has the backups of cluster %s, and the earlier times of %zu table%s", id, tables,

@@ -11,9 +11,11 @@
 #include "base/mem.h"
 #include "folder/commit.h"
 #include "folder/last_commit.h"
+#include "folder/upload.h"
 #include "legacy/legacy_heartbeat.h"
 #include "repo/encrypt.h"
 
+#define FIRST_NAMES 8                             /* as a rule, one of them is ddb's own */
 #define FIRST_COMMIT_PROGRESS (UINT64_C(1) << 62) /* above the heartbeats of format 1 */
 
 /* --- folders and their states ------------------------------------------------------------------------------------- */
@@ -304,23 +306,74 @@ int folder_refresh_to(struct archive *a, const struct heartbeat *last)
 	return found ? 0 : folder_refresh(a);
 }
 
-int folder_step_back(struct archive *a)
+int folder_pin(struct archive *a, uint64_t serial)
 {
-	struct folder_state *now, *s = new_state(folder_of(a));
-	enum repo_result r = folder_acquire(a, &now);
+	struct folder *f = folder_of(a);
+	struct folder_state *now, *s;
+	enum repo_result r;
 
-	if (r == REPO_OK) {
-		s->newest = now->newest;
-		r = load_older(a, now->manifest.head.serial, s);
-		if (r == REPO_OK) {
-			s->folder->is_pinned = false;
-			folder_install(s, now);
-			s->folder->is_pinned = true;
-		}
-		folder_release(now);
-	}
+	if (serial == 0 && !f->is_pinned)
+		return 0;
+	f->is_pinned = false;
+	if (serial == 0)
+		return folder_refresh(a);
+	if ((r = folder_acquire(a, &now)) != REPO_OK)
+		return folder_failed(a, r);
+	s = new_state(f);
+	s->newest = now->newest;
+	if (now->manifest.head.serial != serial && (r = load_older(a, serial + 1, s)) == REPO_OK)
+		folder_install(s, now);
+	f->is_pinned = true;
+	folder_release(now);
 	folder_release(s);
 	return r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : folder_failed(a, r);
+}
+
+bool folder_has_pages(const struct archive *a, const struct row_list *objects)
+{
+	struct folder_state *s = share_current(folder_of(a));
+	bool has = true;
+
+	for (size_t i = 0; i < s->manifest.pages && has; i++) {
+		has = false;
+		for (unsigned copy = 0; copy < PAGE_COPIES; copy++) {
+			char *name = page_name(&s->manifest.page[i], copy);
+
+			has |= row_list_find(objects, name, NULL);
+			free(name);
+		}
+	}
+	folder_release(s);
+	return has;
+}
+
+struct own_search {
+	size_t skip; /* FOLDER/ */
+	bool *found;
+};
+
+static bool find_own_name(void *arg, const char *name, uint64_t bytes)
+{
+	const struct own_search *s = arg;
+	uint64_t serial;
+
+	(void)bytes;
+	name += s->skip;
+	*s->found = commit_parse(name, &serial) || upload_parse(name, &serial) ||
+	            legacy_objects_kind(name) != LEGACY_FOREIGN;
+	return !*s->found;
+}
+
+int folder_exists(const struct archive *a, bool *exists)
+{
+	char *prefix = mem_fmt("%s/", a->id);
+	enum repo_result r;
+
+	*exists = false;
+	r = repo_list_first(a->repo, prefix, FIRST_NAMES, find_own_name,
+	                    &(struct own_search){ strlen(prefix), exists });
+	free(prefix);
+	return r == REPO_OK ? 0 : archive_failed(a, a->id, r);
 }
 
 static enum repo_result heartbeat_without_key(struct archive *a, struct heartbeat *out)

@@ -35,10 +35,14 @@ enum repo_result folder_try_refresh(struct archive *a); /* the same; only repo_w
 /* The same, but without a request if the commit with this heartbeat is at hand.  It must be the cluster's last. */
 int folder_refresh_to(struct archive *a, const struct heartbeat *last);
 /*
- * Move to the previous commit that is intact, and stay there whatever is refreshed.  Returns DDB_EXIT_NEGATIVE, without
- * logging, if there is none.
+ * Move to the newest intact commit whose serial number is at most this one, and stay there whatever is refreshed.
+ * Returns DDB_EXIT_NEGATIVE, without logging, if there is none.  With 0, return to the newest commit.  No other thread
+ * may use the folder meanwhile.
  */
-int folder_step_back(struct archive *a);
+int folder_pin(struct archive *a, uint64_t serial);
+/* Is a copy of each page of the current manifest among these names?  It must be loaded, and not of format 1. */
+bool folder_has_pages(const struct archive *a, const struct row_list *objects);
+int folder_exists(const struct archive *a, bool *exists); /* does it have an object that is not a foreign file? */
 /* The heartbeat of the newest commit, which needs no key.  Only repo_why tells of a failure. */
 enum repo_result folder_heartbeat(struct archive *a, struct heartbeat *out);
 

@@ -39,7 +39,7 @@ struct folder {
 
 	pthread_mutex_t lock;         /* guards what follows */
 	struct folder_state *current; /* NULL until the first use */
-	bool is_pinned;               /* by folder_step_back */
+	bool is_pinned;               /* by folder_pin */
 	bool is_committing;
 	pthread_cond_t committed;
 	STAILQ_HEAD(folder_edits, folder_edit) waiting;

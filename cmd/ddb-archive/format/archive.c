@@ -442,16 +442,6 @@ int archive_list(const struct archive *a, bool (*each)(void *arg, const char *na
 	return code;
 }
 
-int archive_has_folder(const struct archive *a, bool *has)
-{
-	char *prefix = mem_fmt("%s/", a->id);
-	enum repo_result r = repo_has_any(a->repo, prefix, has);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
-
-	free(prefix);
-	return code;
-}
-
 int archive_delete(const struct archive *a, const char *name)
 {
 	enum repo_result r = repo_delete(a->repo, name);

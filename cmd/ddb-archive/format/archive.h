@@ -143,7 +143,6 @@ int archive_delete(const struct archive *a, const char *name);
 /* repo_list of a prefix that is given as to printf.  Returns likewise. */
 int archive_list(const struct archive *a, bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg,
                  const char *fmt, ...) __attribute__((format(printf, 4, 5)));
-int archive_has_folder(const struct archive *a, bool *has); /* is there any object under a->id?  Returns likewise */
 /* Keep the hosts of the cluster a->id from changing the repository.  Returns likewise. */
 int archive_fence(const struct archive *a);
 bool archive_may_be_fenced(const struct archive *a); /* other hosts share the repository */

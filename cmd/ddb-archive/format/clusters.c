@@ -8,15 +8,19 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
+#include "folder/folder.h"
 #include "format/predecessor.h"
 #include "os/privilege.h"
 
-#define LISTED_BYTES (CLUSTERS_ID_DIGITS + 2) /* an id, a comma and a space */
-
-struct clusters {
-	bool own;
-	unsigned others;
-	struct buf ids; /* of the others, separated by commas */
+struct clusters { /* the caller frees v */
+	struct archive *a;
+	struct listed_cluster {
+		char id[CLUSTERS_ID_DIGITS + 1];
+		bool is_left_out;
+	} *v; /* all but the home's own */
+	size_t n;
+	bool has_own;
+	int code;
 };
 
 static bool is_id(const char *text)
@@ -24,37 +28,32 @@ static bool is_id(const char *text)
 	return strlen(text) == CLUSTERS_ID_DIGITS && strspn(text, "0123456789abcdef") == CLUSTERS_ID_DIGITS;
 }
 
-struct folder_search {
-	struct archive *a;
-	struct clusters *found;
-	int code;
-};
-
 /* A folder stays in a directory, and on some servers, when its objects are gone.  Then it is no cluster. */
 static bool add_cluster(void *arg, const char *name, uint64_t bytes)
 {
-	struct folder_search *s = arg;
+	struct clusters *c = arg;
 	struct archive view;
-	bool has;
+	bool exists;
 
 	(void)bytes;
 	if (!is_id(name))
 		return true;
-	view = predecessor_view(s->a, name);
-	s->code = archive_has_folder(&view, &has);
-	if (has && strcmp(name, s->a->id) == 0)
-		s->found->own = true;
-	else if (has)
-		buf_fmt(&s->found->ids, "%s%s", s->found->others++ > 0 ? ", " : "", name);
-	return s->code == 0;
+	view = predecessor_view(c->a, name);
+	c->code = folder_exists(&view, &exists);
+	if (exists && strcmp(name, c->a->id) == 0) {
+		c->has_own = true;
+	} else if (exists) {
+		MEM_PUSH(c->v, c->n, (struct listed_cluster){ .is_left_out = false });
+		strcpy(c->v[c->n - 1].id, name);
+	}
+	return c->code == 0;
 }
 
-static int list_clusters(struct archive *a, struct clusters *c)
+static int list_clusters(struct clusters *c)
 {
-	struct folder_search s = { a, c, 0 };
-	enum repo_result r = repo_list_folders(a->repo, "", add_cluster, &s);
+	enum repo_result r = repo_list_folders(c->a->repo, "", add_cluster, c);
 
-	return r == REPO_OK ? s.code : archive_failed(a, "the repository", r);
+	return r == REPO_OK ? c->code : archive_failed(c->a, "the repository", r);
 }
 
 void clusters_check_id(const struct opt_usage *usage, const char *id)
@@ -73,25 +72,29 @@ int clusters_need_repo(const struct archive *a, const struct archive_options *o)
 
 int clusters_need_own(struct archive *a, const struct archive_options *o)
 {
-	struct clusters c = { .own = false };
+	struct clusters c = { .a = a };
+	struct buf ids = { 0 };
 	int code = clusters_need_repo(a, o);
 
 	if (code == 0 && o->repo != NULL)
-		code = list_clusters(a, &c);
-	if (code == 0 && !c.own && c.others > 0) {
+		code = list_clusters(&c);
+	for (size_t i = 0; i < c.n; i++)
+		buf_fmt(&ids, "%s%s", i > 0 ? ", " : "", c.v[i].id);
+	if (code == 0 && !c.has_own && c.n > 0) {
 		log_err("--repo %s has no archive of this cluster, only of %.*s; give that cluster's --home, or see "
 		        "what it has with ddb-archive recover --dry-run",
-		        o->repo, BYTES_ARG(c.ids));
+		        o->repo, BYTES_ARG(ids));
 		code = DDB_EXIT_NEGATIVE;
 	}
-	buf_fini(&c.ids);
+	buf_fini(&ids);
+	free(c.v);
 	return code;
 }
 
 int clusters_need_other(struct archive *view)
 {
 	bool has;
-	int code = archive_has_folder(view, &has);
+	int code = folder_exists(view, &has);
 
 	if (code == 0 && !predecessor_is_view(view)) {
 		log_err("--cluster %s: that is this cluster; name a lost one, or leave the option out", view->id);
@@ -103,59 +106,84 @@ int clusters_need_other(struct archive *view)
 	return code;
 }
 
-static const char *listed_id(const struct clusters *c, size_t i)
+/*
+ * Leave out a cluster that has neither archived nor recovered a table, such as an abandoned attempt at a recovery.  Data
+ * objects count even without their commits, because a copy may lack those.
+ */
+static int leave_out_unused(struct archive *a, struct listed_cluster *x)
 {
-	return (const char *)c->ids.p + i * LISTED_BYTES;
+	struct archive view = predecessor_view(a, x->id);
+	struct predecessor_origin *origin = NULL;
+	char *prefix = mem_fmt("%s/t/", x->id);
+	bool has_objects = false;
+	enum repo_result r = repo_has_any(a->repo, prefix, &has_objects);
+	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	uint64_t end = 0;
+	size_t origins = 0;
+
+	if (code == 0 && !has_objects && (code = predecessor_last_written(&view, &end)) == 0)
+		code = predecessor_origins(&view, &origin, &origins);
+	x->is_left_out = code == 0 && !has_objects && end == 0 && origins == 0;
+	if (x->is_left_out)
+		log_warn("cluster %s is left out, because it has no table", x->id);
+	free(origin);
+	free(prefix);
+	return code;
 }
 
-/* Set replaced[k] for each listed cluster that the i-th has superseded. */
-static int find_replaced(struct archive *a, const struct clusters *c, size_t i, bool *replaced)
+/* Leave out the listed clusters that `id` has superseded. */
+static int leave_out_replaced(struct clusters *c, const char *id)
 {
-	struct archive view = predecessor_view(a, listed_id(c, i));
+	struct archive view = predecessor_view(c->a, id);
 	struct predecessor_walk w = predecessor_walk_begin(&view);
 
-	while (predecessor_walk_next(&w)) {
-		enum predecessor_fate fate;
+	while (predecessor_walk_next(&w))
+		for (struct listed_cluster *x = c->v; x < c->v + c->n; x++) {
+			enum predecessor_fate fate;
 
-		w.code = predecessor_read_fate(a, w.link, &fate);
-		for (size_t k = 0; k < c->others && w.code == 0 && fate != PREDECESSOR_WENT_ON; k++) {
-			if (replaced[k] || memcmp(listed_id(c, k), w.view.id, CLUSTERS_ID_DIGITS) != 0)
+			if (x->is_left_out || strcmp(x->id, w.view.id) != 0 ||
+			    (w.code = predecessor_read_fate(c->a, w.link, &fate)) != 0)
 				continue;
-			replaced[k] = true;
+			x->is_left_out = fate != PREDECESSOR_WENT_ON;
 			if (fate == PREDECESSOR_SILENT)
 				log_warn(
 					"cluster %s is left out, because %s has succeeded it; if that was a rehearsal, "
 					"give --cluster %s",
-					w.view.id, view.id, w.view.id);
+					x->id, id, x->id);
 		}
-	}
 	return predecessor_walk_end(&w);
 }
 
-static int leave_out_replaced(struct archive *a, struct clusters *c)
+/* If that would leave none, all stay. */
+static void remove_left_out(struct clusters *c)
 {
-	bool *replaced = mem_new(c->others + 1);
-	struct clusters left = { .own = c->own };
+	size_t kept = 0;
+
+	for (size_t i = 0; i < c->n; i++)
+		if (!c->v[i].is_left_out)
+			c->v[kept++] = c->v[i];
+		else
+			c->v[i].is_left_out = false;
+	c->n = kept > 0 ? kept : c->n;
+}
+
+static int narrow_down(struct clusters *c)
+{
 	int code = 0;
 
-	for (size_t i = 0; i < c->others && code == 0; i++)
-		code = find_replaced(a, c, i, replaced);
-	for (size_t i = 0; i < c->others; i++)
-		if (!replaced[i])
-			buf_fmt(&left.ids, "%s%.*s", left.others++ > 0 ? ", " : "", CLUSTERS_ID_DIGITS,
-			        listed_id(c, i));
-	buf_fini(left.others > 0 ? &c->ids : &left.ids);
-	if (left.others > 0)
-		*c = left;
-	free(replaced);
+	for (size_t i = 0; i < c->n && code == 0; i++)
+		code = leave_out_unused(c->a, &c->v[i]);
+	remove_left_out(c);
+	for (size_t i = 0; i < c->n && code == 0; i++)
+		code = leave_out_replaced(c, c->v[i].id);
+	remove_left_out(c);
 	return code;
 }
 
 /* Append the i-th cluster's id, its last time, and its predecessors.  *follows: `id` is one of those. */
-static int describe_cluster(struct archive *a, const struct clusters *c, size_t i, const char *id, struct buf *out,
-                            bool *follows)
+static int describe_cluster(const struct clusters *c, size_t i, const char *id, struct buf *out, bool *follows)
 {
-	struct archive view = predecessor_view(a, listed_id(c, i));
+	struct archive view = predecessor_view(c->a, c->v[i].id);
 	uint64_t end = 0;
 	struct predecessor_walk w = predecessor_walk_begin(&view);
 
@@ -172,16 +200,16 @@ static int describe_cluster(struct archive *a, const struct clusters *c, size_t 
 	return predecessor_walk_end(&w);
 }
 
-static int ask_for_one(struct archive *a, const struct clusters *c)
+static int ask_for_one(const struct clusters *c)
 {
 	struct buf line = { 0 };
 	bool follows;
 	int code = 0;
 
 	log_err("the repository has several clusters: name one with --cluster");
-	for (size_t i = 0; i < c->others && code == 0; i++) {
+	for (size_t i = 0; i < c->n && code == 0; i++) {
 		buf_clear(&line);
-		code = describe_cluster(a, c, i, "", &line, &follows);
+		code = describe_cluster(c, i, "", &line, &follows);
 		if (code == 0)
 			log_err("%.*s", BYTES_ARG(line));
 	}
@@ -191,29 +219,29 @@ static int ask_for_one(struct archive *a, const struct clusters *c)
 
 int clusters_warn_of_successors(struct archive *a, const char *id)
 {
-	struct clusters c = { .own = false };
+	struct clusters c = { .a = a };
 	struct buf line = { 0 };
-	int code = list_clusters(a, &c);
+	int code = list_clusters(&c);
 
-	for (size_t i = 0; i < c.others && code == 0; i++) {
+	for (size_t i = 0; i < c.n && code == 0; i++) {
 		bool follows;
 
 		buf_clear(&line);
-		code = describe_cluster(a, &c, i, id, &line, &follows);
+		code = describe_cluster(&c, i, id, &line, &follows);
 		if (code == 0 && follows)
 			log_warn("cluster %s has a successor, whose writes it lacks; unless that is a rehearsal or a "
 			         "clone, give --cluster %.*s",
 			         id, BYTES_ARG(line));
 	}
 	buf_fini(&line);
-	buf_fini(&c.ids);
+	free(c.v);
 	return code;
 }
 
 int clusters_find_lost(struct archive *a, const struct archive_options *o, const char *named,
                        char id[CLUSTERS_ID_DIGITS + 1])
 {
-	struct clusters c = { .own = false };
+	struct clusters c = { .a = a };
 	int code = clusters_need_repo(a, o);
 
 	if (named != NULL) {
@@ -221,10 +249,10 @@ int clusters_find_lost(struct archive *a, const struct archive_options *o, const
 		return code;
 	}
 	if (code == 0)
-		code = list_clusters(a, &c);
-	if (code == 0 && c.others > 1)
-		code = leave_out_replaced(a, &c);
-	if (code == 0 && c.others == 0) {
+		code = list_clusters(&c);
+	if (code == 0 && c.n > 1)
+		code = narrow_down(&c);
+	if (code == 0 && c.n == 0) {
 		if (o->repo != NULL)
 			log_err("--repo %s has no archive of another cluster; a repository has a folder whose name is "
 			        "32 hexadecimal digits",
@@ -233,11 +261,11 @@ int clusters_find_lost(struct archive *a, const struct archive_options *o, const
 			log_err("the repository has no other cluster's archive: load the lost one's recovery kit with "
 			        "`ddb kit load`, or name its archive with --repo");
 		code = DDB_EXIT_NEGATIVE;
-	} else if (code == 0 && c.others > 1) {
-		code = ask_for_one(a, &c);
+	} else if (code == 0 && c.n > 1) {
+		code = ask_for_one(&c);
 	} else if (code == 0) {
-		memcpy(id, c.ids.p, CLUSTERS_ID_DIGITS);
+		memcpy(id, c.v->id, CLUSTERS_ID_DIGITS);
 	}
-	buf_fini(&c.ids);
+	free(c.v);
 	return code;
 }

@@ -19,7 +19,8 @@ int clusters_need_own(struct archive *a, const struct archive_options *o);
 int clusters_need_other(struct archive *view);
 /*
  * Set id to `named`, or if that is NULL to the one cluster in the repository other than the home's.  One that was lost
- * and recovered into another of them does not count.  Fails if there is none, or several, which it lists.
+ * and recovered into another of them does not count, nor does one without tables.
+ *  Fails if there is none, or several, which it lists.
  */
 int clusters_find_lost(struct archive *a, const struct archive_options *o, const char *named,
                        char id[CLUSTERS_ID_DIGITS + 1]);

@@ -14,6 +14,7 @@
 #define LINKS "predecessor/"
 #define ORIGINS "origin/"
 #define FORK "-fork"
+#define PART "-part"
 
 const char *predecessor_parse_id(const char *text, char id[PREDECESSOR_ID_DIGITS + 1])
 {
@@ -24,29 +25,30 @@ const char *predecessor_parse_id(const char *text, char id[PREDECESSOR_ID_DIGITS
 	return text + PREDECESSOR_ID_DIGITS + 1;
 }
 
-static bool parse_last(const char *text, uint64_t *out)
-{
-	const char *rest = text != NULL ? archive_numbers(text, &out, 1) : NULL;
-
-	return rest != NULL && *rest == '\0';
-}
-
 bool predecessor_parse(const char *name, struct predecessor *out)
 {
 	const char *rest = predecessor_parse_id(name, out->id);
+	uint64_t n[ARCHIVE_MATCH_MAX] = { 0 };
+	bool is_link = rest != NULL && (archive_match(rest, "#", n) || archive_match(rest, "#-#", n));
 
-	if (rest == NULL || (rest = archive_numbers(rest, (uint64_t *const[]){ &out->end }, 1)) == NULL)
-		return false;
-	out->serial = 0;
-	out->is_fork = strcmp(rest, FORK) == 0;
-	return *rest == '\0' || out->is_fork || (*rest == '-' && parse_last(rest + 1, &out->serial));
+	out->is_fork = rest != NULL && archive_match(rest, "#" FORK, n);
+	out->is_partial = rest != NULL && archive_match(rest, "#-#" PART, n);
+	out->end = n[0];
+	out->serial = out->is_fork ? 0 : n[1];
+	return is_link || out->is_fork || out->is_partial;
 }
 
 bool predecessor_parse_origin(const char *name, struct predecessor_origin *out)
 {
 	const char *rest = archive_numbers(name, (uint64_t *const[]){ &out->table }, 1);
+	uint64_t n[ARCHIVE_MATCH_MAX] = { 0 };
 
-	return rest != NULL && *rest == '-' && parse_last(predecessor_parse_id(rest + 1, out->id), &out->from);
+	if (rest == NULL || *rest != '-' || (rest = predecessor_parse_id(rest + 1, out->id)) == NULL ||
+	    !(archive_match(rest, "#", n) || archive_match(rest, "#-#", n)))
+		return false;
+	out->from = n[0];
+	out->dropped = n[1];
+	return true;
 }
 
 struct archive predecessor_view(const struct archive *a, const char *id)
@@ -146,8 +148,9 @@ static int put_link(struct archive *a, const struct predecessor *p)
 {
 	int code = rows_put_head(a, ITEM_EMPTY, LINKS "%s-%016" PRIx64 "%s", p->id, p->end, p->is_fork ? FORK : "");
 
-	if (code == 0 && p->serial > 0)
-		code = rows_put_head(a, ITEM_EMPTY, LINKS "%s-%016" PRIx64 "-%016" PRIx64, p->id, p->end, p->serial);
+	if (code == 0 && (p->serial > 0 || p->is_partial))
+		code = rows_put_head(a, ITEM_EMPTY, LINKS "%s-%016" PRIx64 "-%016" PRIx64 "%s", p->id, p->end,
+		                     p->serial, p->is_partial ? PART : "");
 	return code;
 }
 
@@ -180,11 +183,13 @@ static int put_links(struct archive *a, struct archive *old, struct predecessor 
 	return code;
 }
 
-int predecessor_link(struct archive *a, struct archive *old)
+int predecessor_link(struct archive *a, struct archive *old, uint64_t complete)
 {
 	struct predecessor link = { .is_fork = false };
 	int code = predecessor_last_written(old, &link.end);
 
+	link.is_partial = complete < link.end;
+	link.end = MIN(link.end, complete);
 	if (code == 0)
 		code = read_serial(old, &link.serial);
 	return code == 0 ? put_links(a, old, link) : code;
@@ -254,14 +259,15 @@ bool predecessor_has_foreign_key(const struct archive *view, enum repo_result r)
 	       link.id[0] != '\0' && has_later_history(&own, &link, &went_on) == 0 && went_on;
 }
 
+/* The times after a partial link are no sign of life: they were there when it was made. */
 int predecessor_read_fate(struct archive *a, const struct predecessor *p, enum predecessor_fate *out)
 {
 	struct archive view = predecessor_view(a, p->id);
-	bool is_later = true;
+	bool is_later = false;
 	uint64_t serial;
 	int code = read_serial(&view, &serial);
 
-	if (code == 0)
+	if (code == 0 && !p->is_partial)
 		code = has_later_history(a, p, &is_later);
 	if (serial >= HEARTBEAT_TAKE_OVER)
 		*out = PREDECESSOR_TAKEN_OVER;
@@ -295,14 +301,29 @@ int predecessor_link_table(struct archive *a, const struct predecessor_origin *o
 	return rows_put_head(a, ITEM_EMPTY, ORIGINS "%016" PRIx64 "-%s-%016" PRIx64, o->table, o->id, o->from);
 }
 
+int predecessor_drop_table(struct archive *a, uint64_t table, uint64_t time)
+{
+	struct rows r = rows_begin(a, ORIGINS "%016" PRIx64 "-", table);
+	struct predecessor_origin o;
+
+	if (rows_previous(&r) && predecessor_parse_origin(r.row.key + strlen(ORIGINS), &o) && o.dropped == 0)
+		r.code = rows_put_head(a, ITEM_EMPTY, "%s-%016" PRIx64, r.row.key, time);
+	return rows_end(&r);
+}
+
 int predecessor_origins(struct archive *a, struct predecessor_origin **v, size_t *n)
 {
 	struct rows r = rows_begin(a, ORIGINS);
 	struct predecessor_origin o;
 
-	while (rows_next(&r))
-		if (predecessor_parse_origin(rows_rest(&r), &o))
+	while (rows_next(&r)) {
+		if (!predecessor_parse_origin(rows_rest(&r), &o))
+			continue;
+		if (o.dropped > 0 && *n > 0 && (*v)[*n - 1].table == o.table)
+			(*v)[*n - 1].dropped = o.dropped;
+		else
 			MEM_PUSH(*v, *n, o);
+	}
 	return rows_end(&r);
 }
 

@@ -4,8 +4,10 @@
  *
  *	CLUSTER/predecessor/OLD-END     OLD is a predecessor, or one of a predecessor.  END: when it had last written
  *	  the same, with -SERIAL        its newest heartbeat then
+ *	  the same, with -SERIAL-part   the repository was an incomplete copy, and END is the time that was recovered
  *	  the same, with -fork          after END it has the history of another copy of the cluster
  *	CLUSTER/origin/TABLE-OLD-FROM   the table continues the table FROM of the cluster OLD
+ *	  the same, with -TIME          the table was dropped then.  This outlives its row, if it ever had one
  *
  * The names say all.  Times are microseconds since 1970.  Functions that return int return 0, or an exit code after
  * logging why.
@@ -21,7 +23,7 @@
 struct predecessor {
 	char id[PREDECESSOR_ID_DIGITS + 1];
 	uint64_t end, serial;
-	bool is_fork;
+	bool is_fork, is_partial;
 };
 
 enum predecessor_fate {
@@ -33,6 +35,7 @@ enum predecessor_fate {
 struct predecessor_origin {
 	uint64_t table, from;
 	char id[PREDECESSOR_ID_DIGITS + 1];
+	uint64_t dropped; /* 0: not as far as this row knows */
 };
 
 /* Returns the text after the id and its hyphen, or NULL. */
@@ -61,8 +64,11 @@ int predecessor_walk_end(struct predecessor_walk *w); /* frees the links, and re
 /* Ascending by id, each once.  The caller frees *out. */
 int predecessor_list(struct archive *a, struct predecessor **out, size_t *n);
 int predecessor_find(struct archive *a, const char *id, struct predecessor *out); /* all zero if it has no link */
-/* Make old, and all its predecessors, predecessors of a.  old may be in another repository. */
-int predecessor_link(struct archive *a, struct archive *old);
+/*
+ * Make old, and all its predecessors, predecessors of a.  old may be in another repository.  complete: that has its
+ * objects up to this time; UINT64_MAX: all of them.
+ */
+int predecessor_link(struct archive *a, struct archive *old, uint64_t complete);
 int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end);
 int predecessor_link_relative(struct archive *a, const char *id); /* with no common time, unless it has a link */
 /* Was the record with this id begun after a recovery or a rescue made the link? */
@@ -79,6 +85,7 @@ int predecessor_limit_by(struct archive *a, const struct predecessor *link, uint
 int predecessor_last_written(struct archive *a, uint64_t *end);
 
 int predecessor_link_table(struct archive *a, const struct predecessor_origin *o);
+int predecessor_drop_table(struct archive *a, uint64_t table, uint64_t time); /* if it has an origin */
 /* Append the origins of all tables to *v, which has *n elements and is to be freed. */
 int predecessor_origins(struct archive *a, struct predecessor_origin **v, size_t *n);
 /* Replace *a and *table by the view and the table that it continues.  *found is false if it has no origin. */

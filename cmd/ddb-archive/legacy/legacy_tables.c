@@ -10,7 +10,8 @@
 #include "data/attr.h"
 #include "manifest/coverage.h"
 
-#define READS_MAX 16 /* a writer may replace the object between the listing and the get */
+#define READS_MAX 16                       /* a writer may replace the object between the listing and the get */
+#define NOTICE_US (60 * UINT64_C(1000000)) /* a dropped table may have lived so long after its last round */
 #define SURVEY_PAGE 1000
 #define SURVEY_OBJECTS_MAX 20000 /* of snapshots and segments */
 
@@ -127,6 +128,8 @@ static enum repo_result list_markers(struct archive *a, struct legacy_heads *hea
 
 	for (size_t i = 0; i < ARRAY_LEN(dirs) && r == REPO_OK; i++)
 		r = legacy_objects_list(a, dirs[i], "", markers);
+	if (r == REPO_OK && strcmp(a->id, a->timeline) != 0) /* about its own tables a cluster asks the catalogue */
+		r = legacy_objects_list(a, "chains/", "", markers);
 	return r == REPO_OK ? legacy_objects_read_heads(a, heads, markers) : r;
 }
 
@@ -135,7 +138,7 @@ static enum repo_result list_markers(struct archive *a, struct legacy_heads *hea
 struct conversion {
 	struct coverage c;
 	uint64_t floor; /* as the marker has it: the end of the last gap */
-	bool exists, is_expired;
+	bool exists, is_expired, is_released;
 };
 
 /* Of a table that was dropped long ago, prune has kept only ranges that end. */
@@ -185,6 +188,7 @@ static void add_time(struct conversion *x, struct bytes times)
 			x->c.time = attr_number(v.body, "Time");
 			x->c.slots = attr_number(v.body, "Slots");
 			x->c.followed = x->exists = attr_is(v.body, "Followed", ITEM_TRUE);
+			x->is_released = !x->c.followed;
 		}
 }
 
@@ -245,6 +249,17 @@ static void add_shared_marker(struct coverage *c, const struct manifest_row *m)
 		coverage_exclude(c, &r);
 }
 
+/*
+ * In a bucket the rounds follow all tables, so a table that a later round has released was dropped.  Only those rounds
+ * store chains/TIME, which tells them apart even in a copy on another kind of storage.
+ */
+static bool has_followed_all(const struct row_list *markers)
+{
+	size_t i = row_list_seek(markers, "chains/");
+
+	return i < markers->n && bytes_starts(bytes_str(row_list_at(markers, i).key), BYTES_LIT("chains/"));
+}
+
 static void convert_table(uint64_t table, struct bytes times, const struct row_list *markers, struct row_list *out)
 {
 	char *dir = mem_fmt("t/%016" PRIx64 "/", table), *key = mem_fmt(COVERAGE_KEY, table);
@@ -265,6 +280,8 @@ static void convert_table(uint64_t table, struct bytes times, const struct row_l
 
 		add_shared_marker(&x.c, &m);
 	}
+	if (x.is_released && x.c.dropped == 0 && has_followed_all(markers))
+		x.c.dropped = x.c.time + NOTICE_US;
 	if (x.is_expired) {
 		uint64_t dropped = x.c.dropped > 0 ? x.c.dropped : MAX(x.c.time, 1);
 

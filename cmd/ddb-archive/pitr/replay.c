@@ -62,6 +62,8 @@ static int replay_segments(struct replay *r, size_t begin, size_t end)
 	while (code == 0 && !r->is_over && segment_reader_next(&s)) {
 		if (s.segment.first > r->next) {
 			code = is_planned ? lacks_next(r) : lacks_release(r);
+		} else if (s.result != REPO_OK && s.segment.has_head && is_past(r, s.segment.first_time)) {
+			r->is_over = true; /* the row shows that nothing in the missing object is needed */
 		} else if ((code = segment_reader_check(&s)) != 0 || s.segment.last < r->next) {
 			continue;
 		} else if (s.segment.is_gap) {

@@ -7,6 +7,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "folder/upload.h"
 #include "format/backup.h"
 #include "format/gap.h"
 #include "format/inventory.h"
@@ -33,12 +36,12 @@ static int describe(struct archive *own, const char *name, struct buf *answer, s
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-static int link_table(struct archive *own, uint64_t table, const struct archive *old, uint64_t from)
+static struct predecessor_origin origin_of(uint64_t table, const struct archive *old, uint64_t from)
 {
 	struct predecessor_origin o = { .table = table, .from = from };
 
 	memcpy(o.id, old->id, sizeof o.id);
-	return predecessor_link_table(own, &o);
+	return o;
 }
 
 int adopt_table(struct archive *own, const struct archive *old, uint64_t from, const char *name)
@@ -48,7 +51,9 @@ int adopt_table(struct archive *own, const struct archive *old, uint64_t from, c
 	int code = describe(own, name, &answer, &t);
 
 	if (code == 0) {
-		code = link_table(own, t.id, old, from);
+		struct predecessor_origin o = origin_of(t.id, old, from);
+
+		code = predecessor_link_table(own, &o);
 		table_fini(&t);
 	}
 	buf_fini(&answer);
@@ -69,62 +74,96 @@ static bool continues(const struct table *t, struct bytes definition)
 	return same;
 }
 
-struct adoption {
-	struct archive *own, *old;
-	size_t *tables;
+struct adoption { /* all of it is stored in one commit */
+	struct archive *old;
+	struct predecessor_origin *origin;
+	size_t origins;
+	bool links_cluster;
+	uint64_t complete; /* as for predecessor_link */
 };
 
-static int link_if_continued(void *arg, struct inventory *i)
+static int enter_adoption(struct archive *own, void *arg)
 {
 	const struct adoption *x = arg;
-	struct buf answer = { 0 };
-	struct table t;
-	int code = i->definition.n > 0 ? describe(x->own, i->name, &answer, &t) : DDB_EXIT_NEGATIVE;
+	int code = 0;
 
-	if (code == 0) {
-		if (continues(&t, i->definition)) {
-			code = link_table(x->own, t.id, x->old, i->table);
-			++*x->tables;
-		}
-		table_fini(&t);
-	}
-	buf_fini(&answer);
-	return code == DDB_EXIT_NEGATIVE ? 0 : code;
-}
-
-static void announce(struct archive *own)
-{
-	key_usage_forget(own);
-	review_publish(own, true);
-}
-
-int adopt_link(struct archive *own, struct archive *old)
-{
-	char *event = mem_fmt("the timeline %s continues the archive %s, which it only reads", own->id, old->id);
-	int code = succession_inherit_hidden(own, old);
-
-	if (code == 0)
-		code = predecessor_link(own, old);
-	if (code == 0) {
-		log_mute(true); /* this event is no warning */
-		archive_event(own, bytes_str(event));
-		log_mute(false);
-		announce(own);
-	}
-	free(event);
+	for (size_t i = 0; i < x->origins && code == 0; i++)
+		code = predecessor_link_table(own, &x->origin[i]);
+	if (code == 0 && x->links_cluster && (code = succession_inherit_hidden(own, x->old)) == 0)
+		code = predecessor_link(own, x->old, x->complete);
 	return code;
 }
 
-static int link_tables(struct archive *own, struct archive *old, size_t *tables)
+static int commit_adoption(struct archive *own, struct adoption *x)
 {
-	return inventory_each(old, NULL, 0, link_if_continued, &(struct adoption){ own, old, tables });
+	int code = folder_commit(own, enter_adoption, x);
+
+	if (code == 0 && x->links_cluster) {
+		char *event = mem_fmt("the timeline %s continues the archive %s, which it only reads", own->id,
+		                      x->old->id);
+
+		log_mute(true); /* this event is no warning */
+		archive_event(own, bytes_str(event));
+		log_mute(false);
+		free(event);
+	}
+	if (code == 0) {
+		key_usage_forget(own);
+		review_publish(own, true);
+	}
+	return code;
 }
 
-int adopt_cluster(struct archive *own, struct archive *old, size_t *tables)
+static int find_continued(struct archive *own, struct adoption *x)
 {
-	int code = link_tables(own, old, tables);
+	struct buf answer = { 0 };
+	struct inventory *all;
+	size_t n;
+	int code = inventory_list(x->old, &all, &n);
 
-	return code == 0 ? adopt_link(own, old) : code;
+	for (const struct inventory *i = all; i < all + n && code == 0; i++) {
+		struct table t;
+
+		if (i->definition.n > 0 && (code = describe(own, i->name, &answer, &t)) == 0) {
+			if (continues(&t, i->definition))
+				MEM_PUSH(x->origin, x->origins, origin_of(t.id, x->old, i->table));
+			table_fini(&t);
+		}
+		code = code == DDB_EXIT_NEGATIVE ? 0 : code;
+	}
+	inventory_free(all, n);
+	buf_fini(&answer);
+	return code;
+}
+
+/* A rescue and a fork keep the ids of the tables.  So they continue even those that old has never archived. */
+static int adopt_tables(struct archive *own, struct adoption *x, bool keeps_ids, size_t *tables)
+{
+	struct predecessor_origin *v = NULL;
+	size_t n = 0;
+	int code = find_continued(own, x);
+
+	*tables = x->origins;
+	if (code == 0 && keeps_ids)
+		code = predecessor_origins(x->old, &v, &n);
+	for (size_t i = 0; i < n; i++)
+		MEM_PUSH(x->origin, x->origins, origin_of(v[i].table, x->old, v[i].table));
+	if (code == 0)
+		code = commit_adoption(own, x);
+	free(x->origin);
+	free(v);
+	return code;
+}
+
+int adopt_link(struct archive *own, struct archive *old, uint64_t complete)
+{
+	return commit_adoption(own, &(struct adoption){ old, .links_cluster = true, .complete = complete });
+}
+
+int adopt_cluster(struct archive *own, struct archive *old, bool is_rescue, size_t *tables)
+{
+	return adopt_tables(own, &(struct adoption){ old, .links_cluster = true, .complete = UINT64_MAX }, is_rescue,
+	                    tables);
 }
 
 int adopt_parent(struct archive *own)
@@ -136,58 +175,42 @@ int adopt_parent(struct archive *own)
 	if (code != 0 || fork.parent[0] == '\0')
 		return code;
 	parent = predecessor_view(own, fork.parent);
-	code = link_tables(own, &parent, &(size_t){ 0 });
-	if (code == 0)
-		code = adopt_inherited(own, &parent);
-	announce(own);
+	code = adopt_tables(own, &(struct adoption){ .old = &parent }, true, &(size_t){ 0 });
 	return code == 0 ? timeline_finish_fork(own) : code;
-}
-
-int adopt_inherited(struct archive *own, struct archive *old)
-{
-	struct predecessor_origin *v = NULL;
-	size_t n = 0;
-	int code = predecessor_origins(old, &v, &n);
-
-	for (size_t i = 0; i < n && code == 0; i++)
-		code = link_table(own, v[i].table, old, v[i].table);
-	free(v);
-	return code;
 }
 
 /* --- what stays behind -------------------------------------------------------------------------------------------- */
 
-static bool count_backup(void *arg, const char *id)
-{
-	(void)id;
-	++*(size_t *)arg;
-	return true;
-}
-
+/* Tries one object of the old folder in this cluster's repository, with this cluster's keys. */
 static void warn_of_cluster(struct archive *own, struct archive *old, const char *repo)
 {
-	char *prefix = mem_fmt("%s/t/", old->id), *first = NULL;
-	enum repo_result r = repo_first(old->repo, prefix, NULL, &first);
+	struct archive here = predecessor_view(own, old->id);
+	struct rows r = rows_begin(old, "t/");
+	struct records backups = { .n = 0 };
+	enum repo_result found = REPO_OK;
 	struct buf raw = { 0 };
-	size_t backups = 0;
+	bool exists = true;
 
-	if (r == REPO_OK && first != NULL)
-		r = repo_get(own->repo, first, &raw);
-	if (r == REPO_ABSENT && job_state_list(old, BACKUP_KIND, count_backup, &backups) == 0)
+	if (folder_exists(&here, &exists) == 0 && exists)
+		found = folder_try_refresh(&here);
+	while (exists && found == REPO_OK && raw.n == 0 && rows_next(&r))
+		if (r.row.object != NULL)
+			found = upload_get(&here, &r.row, &raw);
+	if (!exists && rows_next(&r) && backup_list(old, &backups) == 0)
 		log_warn("this cluster has another archive, so %zu backup%s and the earlier times of cluster %s stay "
 		         "behind in %s.  To use them here, copy the folder %s from there into this cluster's archive.  "
 		         "Or make that this cluster's archive with `ddb config set archive`, and then run "
 		         "`ddb-archive adopt --cluster %s`.  "
 		         "Or restore one table: ddb-archive restore --repo %s --cluster %s --to-time TIME --as NAME "
 		         "TABLE",
-		         backups, backups == 1 ? "" : "s", old->id, repo, old->id, old->id, repo, old->id);
-	else if (r == REPO_NO_KEY)
+		         backups.n, backups.n == 1 ? "" : "s", old->id, repo, old->id, old->id, repo, old->id);
+	else if (found == REPO_NO_KEY)
 		log_warn("this cluster lacks the key for the backups and earlier times of cluster %s; give that "
 		         "cluster's " SETTINGS_ARCHIVE_KEY_FILE " to `ddb-archive key --add FILE`",
 		         old->id);
+	records_fini(&backups);
 	buf_fini(&raw);
-	free(first);
-	free(prefix);
+	rows_end(&r);
 }
 
 void adopt_warn(struct archive *own, struct archive *old, const char *repo)

@@ -14,10 +14,8 @@ int adopt_table(struct archive *own, const struct archive *old, uint64_t from, c
  * Link old, and each of its tables that this cluster has: one with the same name, and with the same TableId or the same
  * beginning of its point-in-time recovery.  *tables: their number.
  */
-int adopt_cluster(struct archive *own, struct archive *old, size_t *tables);
+int adopt_cluster(struct archive *own, struct archive *old, bool is_rescue, size_t *tables);
 int adopt_parent(struct archive *own); /* the same for the timeline that own has forked from, unless that is done */
-/* A rescue keeps the ids of the tables.  So link those, too, that old has taken over and may never have archived. */
-int adopt_inherited(struct archive *own, struct archive *old);
 
 /*
  * Warn if own, which the agent uses, has no objects of old or of one of its predecessors, or lacks their key.  The
@@ -25,6 +23,7 @@ int adopt_inherited(struct archive *own, struct archive *old);
  */
 void adopt_warn(struct archive *own, struct archive *old, const char *repo);
 
-int adopt_link(struct archive *own, struct archive *old); /* predecessor_link, with an event and a note */
+/* predecessor_link, with an event and a note. */
+int adopt_link(struct archive *own, struct archive *old, uint64_t complete);
 
 #endif

@@ -1,399 +1,352 @@
 #include "restore/recover_read.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "folder/folder.h"
 #include "format/backup.h"
-#include "format/intent.h"
 #include "format/inventory.h"
 #include "format/object.h"
-#include "format/restorable_time.h"
-#include "format/retention.h"
 #include "restore/rejoin.h"
-#include "verify/verify.h"
 
-struct ids {
-	uint64_t *v;
-	size_t n;
+#define DELETION_US (60 * UINT64_C(1000000))   /* rounds may archive a table for so long after its final backup */
+#define ATTEMPT_US (86400 * UINT64_C(1000000)) /* a cluster that has archived for longer was in service */
+
+/* A table in one folder.  A recovered table that its cluster never archived has only an origin. */
+struct node {
+	struct recover_plan_table t;
+	struct node *origin;
+	struct source *source;
+	bool is_archived, is_continued, is_taken;
 };
 
-struct reading { /* of one cluster's archive */
-	struct archive old;
-	const struct recover_read_options *o;
-	unsigned depth;    /* 0: it is the lost cluster's, and else a predecessor's */
-	struct ids needed; /* of a predecessor only these tables are read */
-	struct ids passed; /* tables that the archive has, and that are not wanted */
-	struct recover_plan *table;
-	size_t tables;
-	struct item_build build;
-	bool incomplete;
+struct source {                  /* the folder of the lost cluster, or of a predecessor */
+	struct predecessor link; /* `end` is UINT64_MAX for the lost cluster */
+	struct node *node;
+	size_t nodes;
+	struct predecessor_origin *origin;
+	size_t origins;
+	bool is_unreadable, was_in_service;
+	size_t lacking; /* tables that are left out because it is unreadable */
 };
 
-/* --- one cluster -------------------------------------------------------------------------------------------------- */
+/* --- one folder --------------------------------------------------------------------------------------------------- */
 
-static bool has_id(const struct ids *l, uint64_t id)
+/*
+ * Format 1 does not record that a table was dropped, and a manifest does so a little later.  But a table with recovery
+ * gets a SYSTEM backup first.  That is a proof only if the archive does not go on afterwards, because the deletion may
+ * have failed.  And a replica that its peers have removed may have been kept as a plain table, if it was the last copy.
+ */
+static bool is_final_backup(const struct recover_plan_table *s, const struct inventory *i, struct bytes backup)
 {
-	for (size_t i = 0; i < l->n; i++)
-		if (l->v[i] == id)
-			return true;
-	return false;
-}
+	uint64_t end = MAX(attr_number(backup, "Time"), attr_number(backup, "Finished"));
 
-static bool is_needed(const struct reading *r, uint64_t table)
-{
-	return r->depth == 0 || has_id(&r->needed, table);
-}
-
-static bool is_wanted(const struct reading *r, uint64_t table, struct bytes name)
-{
-	bool named = r->o->names_n == 0;
-
-	for (size_t i = 0; i < r->o->names_n; i++)
-		named |= bytes_is(name, r->o->names[i]);
-	return named && is_needed(r, table);
-}
-
-static struct recover_plan *find_table(struct reading *r, uint64_t id)
-{
-	for (size_t i = 0; i < r->tables; i++)
-		if (r->table[i].id == id)
-			return &r->table[i];
-	return NULL;
-}
-
-/* Of a table that was dropped long ago, prune has kept only what its backups need. */
-static bool has_only_backups(struct archive *a, const struct inventory *i)
-{
-	struct retention keep = { .n = 0 };
-	bool only = i->pruned > 0 && retention_load(a, i->table, i->pruned, &keep) == 0;
-
-	for (size_t g = 0; g < i->groups && only; g++)
-		only = retention_any(&keep, i->group[g].group) &&
-		       retention_of(&keep, i->group[g].group, UINT64_MAX - 1) == NULL;
-	retention_fini(&keep);
-	return only;
-}
-
-static int add_table(void *arg, struct inventory *i)
-{
-	struct reading *r = arg;
-	bool ended, recovery = false;
-	struct table t;
-
-	if (!is_wanted(r, i->table, bytes_str(i->name))) {
-		MEM_PUSH(r->passed.v, r->passed.n, i->table);
-		return 0;
-	}
-	ended = has_only_backups(&r->old, i);
-	if (i->definition.n > 0 && table_init(&t, i->definition)) {
-		recovery = t.recovery;
-		table_fini(&t);
-	}
-	if (!ended && verify_missing_tail(&r->old, i) > 0) {
-		log_err("table %s: its newest segments are missing, so it may lack writes from before the time that is "
-		        "listed",
-		        i->name);
-		r->incomplete = true;
-	}
-	MEM_PUSH(r->table, r->tables,
-	         (struct recover_plan){ .id = i->table,
-	                                .from = i->table,
-	                                .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
-	                                .begins = inventory_created(i),
-	                                .floor = i->floor,
-	                                .restorable_time = ended ? 0 : i->restorable_time,
-	                                .dropped = ended,
-	                                .plain = rejoin_was_plain(i->definition),
-	                                .recovery = recovery,
-	                                .global = rejoin_is_wanted(i->definition),
-	                                .partial = rejoin_was_filling(i->definition) });
-	memcpy(r->table[r->tables - 1].cluster, r->old.id, PREDECESSOR_ID_DIGITS);
-	return 0;
+	return bytes_is(object_bytes(backup, "Type"), "SYSTEM") && s->recovery &&
+	       s->coverage.time <= end + (s->coverage.followed ? 0 : DELETION_US) &&
+	       !(rejoin_was_plain(i->definition) && rejoin_was_removed(object_bytes(backup, "Definition")));
 }
 
 /* Include backups that are marked as lost, because this repository may be an intact copy. */
-static bool add_backup(void *arg, const char *id)
+static void add_backups(struct source *f, struct recover_plan_table *s, const struct inventory *i,
+                        const struct records *backups)
 {
-	struct reading *r = arg;
-	struct bytes is, name;
-	struct recover_plan *s;
+	struct bytes last = ITEM_EMPTY;
 
-	if (backup_get(&r->old, id, false, &r->build) != 0) {
-		r->incomplete = true;
-		return true;
+	for (const struct record *b = backups->v; b < backups->v + backups->n; b++) {
+		uint64_t time = attr_number(b->item, "Time");
+
+		if (attr_number(b->item, "Table") != i->table || time == 0 || (f->link.is_fork && time > f->link.end))
+			continue;
+		MEM_PUSH(s->backup, s->backups, time);
+		qsort(s->backup, s->backups, sizeof *s->backup, mem_order_u64);
+		last = b->item;
+		f->was_in_service |= bytes_is(object_bytes(last, "Type"), "USER");
 	}
-	is = item_build_view(&r->build);
-	name = object_bytes(is, "TableName");
-	s = find_table(r, attr_number(is, "Table"));
-	if (attr_number(is, "Time") == 0 || !is_wanted(r, attr_number(is, "Table"), name))
-		return true;
-	if (s == NULL || s->name == NULL) {
-		log_err("table %.*s has the backup %s, but its definition is damaged or missing", BYTES_ARG(name), id);
-		r->incomplete = true;
-		return true;
-	}
-	MEM_PUSH(s->backup, s->backups, attr_number(is, "Time"));
-	qsort(s->backup, s->backups, sizeof *s->backup, mem_order_u64);
-	/* A replica may have been kept as the last copy after its final backup. */
-	if (!s->plain || !rejoin_was_removed(object_bytes(is, "Definition")))
-		s->dropped |= bytes_is(object_bytes(is, "Type"), "SYSTEM");
-	return true;
+	if (s->coverage.dropped == 0 && s->name != NULL && is_final_backup(s, i, last))
+		s->coverage.dropped = MAX(s->coverage.time, attr_number(last, "Time")) + 1;
 }
 
-static int read_followed(struct reading *r)
+/* Takes the coverage out of i. */
+static struct recover_plan_table table_of(const struct archive *a, struct inventory *i)
 {
-	char *prefix = mem_fmt("%s/reach/", r->old.id), *there = NULL;
-	enum repo_result listed;
-	struct restorable_time *restorable_time;
-	uint64_t round_time = UINT64_MAX;
-	size_t n;
-	int code = restorable_time_get(&r->old, &restorable_time, &n);
+	struct recover_plan_table s = { .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
+		                        .begins = inventory_created(i),
+		                        .coverage = i->coverage,
+		                        .global = rejoin_is_wanted(i->definition),
+		                        .partial = rejoin_was_filling(i->definition) };
+	struct table t;
 
-	for (size_t i = 0; i < n; i++) {
-		struct recover_plan *s = find_table(r, restorable_time[i].table);
+	i->coverage = (struct coverage){ .table = i->table };
+	memcpy(s.cluster, a->id, PREDECESSOR_ID_DIGITS);
+	if (i->definition.n > 0 && table_init(&t, i->definition)) {
+		s.recovery = t.recovery;
+		table_fini(&t);
+	}
+	return s;
+}
 
-		if (s != NULL) {
-			s->listed = true;
-			/* The restorable times are not rewritten when recovery is turned off for the last table. */
-			s->followed = restorable_time[i].followed && !s->dropped &&
-			              (s->recovery || r->old.archives_all);
-			if (s->followed && restorable_time[i].time < round_time)
-				round_time = restorable_time[i].time;
-		} else if (restorable_time[i].followed && r->o->names_n == 0 &&
-		           is_needed(r, restorable_time[i].table)) {
-			log_err("table %" PRIu64 " was archived continuously, but all its objects are missing",
-			        restorable_time[i].table);
-			r->incomplete = true;
+/* The first version wrote no floor.  And format 1 keeps its last round when recovery is turned off for the last table. */
+static void complete_legacy(const struct archive *a, struct recover_plan_table *s)
+{
+	if (s->coverage.floor == 0 && s->coverage.dropped == 0 && s->coverage.ranges == 0)
+		s->coverage.floor = s->begins;
+	s->coverage.followed &= s->recovery || a->archives_all;
+}
+
+/*
+ * Limit the times of the tables by their intents.  Of a predecessor only those times count that it had when it was
+ * linked.  Its tables also keep the common time that they had then, at which its successor may have got some of them.
+ */
+static int limit_times(struct archive *lost, const struct recover_plan *p, const struct source *f,
+                       struct recover_plan_table *v, size_t n)
+{
+	uint64_t end = UINT64_MAX, common;
+	int code = f->link.end < end ? predecessor_limit_by(lost, &f->link, &end) : 0;
+
+	recover_plan_follow(v, n);
+	for (struct recover_plan_table *s = v; s < v + n; s++) {
+		struct coverage *c = &s->coverage;
+
+		if (!p->inexact) {
+			s->whole = coverage_merge_intents(c).common;
+			c->time = MIN(c->time, coverage_merge_intents(c).own);
 		}
+		if (c->followed || f->link.is_fork)
+			c->time = MIN(c->time, end);
+		if (c->dropped > end && f->link.is_fork)
+			c->dropped = 0;
 	}
-	recover_plan_follow(r->table, r->tables, round_time);
-	if (code == 0 && n == 0 && (listed = repo_first(r->old.repo, prefix, NULL, &there)) != REPO_OK)
-		code = archive_failed(&r->old, prefix, listed);
-	if (there != NULL) {
-		log_err("%s is damaged: tables may be restored to earlier times than possible, and not to a common "
-		        "time",
-		        there);
-		r->incomplete = true;
-	}
-	free(there);
-	free(prefix);
-	free(restorable_time);
+	common = recover_plan_common_time(v, n);
+	for (size_t i = 0; i < n && f->link.end < UINT64_MAX && !p->apart; i++)
+		if (v[i].coverage.followed && recover_plan_latest(&v[i], common) == common)
+			v[i].coverage.time = common;
 	return code;
 }
 
-static int read_intents(struct reading *r)
+static struct node *find_node(const struct source *f, uint64_t table)
 {
-	struct intent *v;
-	size_t n;
-	int code = intent_list(&r->old, &v, &n);
+	for (size_t i = 0; i < f->nodes; i++)
+		if (f->node[i].t.coverage.table == table)
+			return &f->node[i];
+	return NULL;
+}
 
-	for (size_t i = 0; i < r->tables; i++) {
-		struct recover_plan *s = &r->table[i];
-		struct intent whole = intent_merge(v, n, s->id);
+static void report_backups(struct recover_plan *p, const struct source *f, const struct records *backups)
+{
+	for (const struct record *b = backups->v; b < backups->v + backups->n; b++) {
+		const struct node *x = find_node(f, attr_number(b->item, "Table"));
+		struct bytes name = object_bytes(b->item, "TableName");
+		bool is_wanted = p->names_n == 0;
 
-		s->common = whole.common;
-		if (whole.own < s->restorable_time)
-			s->restorable_time = whole.own;
+		for (size_t i = 0; i < p->names_n; i++)
+			is_wanted |= bytes_is(name, p->names[i]);
+		if (b->code != 0)
+			log_err("backup %s: %s", b->id, b->why);
+		else if (is_wanted && attr_number(b->item, "Time") > 0 && (x == NULL || x->t.name == NULL))
+			log_err("table %.*s has the backup %s, but its definition is damaged or missing",
+			        BYTES_ARG(name), b->id);
+		else
+			continue;
+		p->incomplete = true;
 	}
+}
+
+static int by_table(const void *x, const void *y)
+{
+	return mem_order_u64(&((const struct node *)x)->t.coverage.table, &((const struct node *)y)->t.coverage.table);
+}
+
+static void add_origins(struct source *f)
+{
+	for (const struct predecessor_origin *o = f->origin; o < f->origin + f->origins; o++)
+		if (find_node(f, o->table) == NULL)
+			MEM_PUSH(f->node, f->nodes, (struct node){ .t.coverage.table = o->table, .source = f });
+	if (f->nodes > 0)
+		qsort(f->node, f->nodes, sizeof *f->node, by_table);
+}
+
+static int read_source(struct archive *lost, struct recover_plan *p, struct source *f)
+{
+	struct archive a = predecessor_view(lost, f->link.id);
+	struct records backups = { .n = 0 };
+	struct recover_plan_table *v;
+	struct inventory *all = NULL;
+	struct folder_info info;
+	size_t n = 0;
+	int code = folder_info(&a, &info);
+
+	if (code == 0 && (code = inventory_list(&a, &all, &n)) == 0 && (code = backup_list(&a, &backups)) == 0)
+		code = predecessor_origins(&a, &f->origin, &f->origins);
+	v = mem_new((n + 1) * sizeof *v);
+	for (size_t i = 0; i < n; i++) {
+		v[i] = table_of(&a, &all[i]);
+		if (info.is_legacy)
+			complete_legacy(&a, &v[i]);
+		add_backups(f, &v[i], &all[i], &backups);
+		v[i].coverage.followed &= v[i].coverage.dropped == 0;
+		f->was_in_service |= v[i].coverage.floor > 0 && v[i].coverage.time > v[i].coverage.floor + ATTEMPT_US;
+	}
+	if (code == 0)
+		code = limit_times(lost, p, f, v, n);
+	for (size_t i = 0; i < n; i++)
+		MEM_PUSH(f->node, f->nodes, (struct node){ v[i], .source = f, .is_archived = true });
+	if (f->link.end == UINT64_MAX)
+		report_backups(p, f, &backups);
+	add_origins(f);
+	records_fini(&backups);
+	inventory_free(all, n);
 	free(v);
 	return code;
 }
 
-/* --- its predecessors --------------------------------------------------------------------------------------------- */
+/* --- all folders -------------------------------------------------------------------------------------------------- */
 
-static int read_tables(struct reading *r);
-
-/* After a fork or a rescue a table is older than its archive. */
-static bool begins_too_late(const struct recover_plan *s, uint64_t time)
-{
-	return time > 0 && s->begins <= time && time < s->floor && (s->backups == 0 || time < s->backup[0]);
-}
-
-static bool lacks(struct reading *r, uint64_t table, const struct predecessor *link)
-{
-	const struct recover_plan *s = find_table(r, table);
-
-	if (s != NULL && r->o->time <= link->end && begins_too_late(s, r->o->time))
-		return true;
-	if (s != NULL)
-		return s->name != NULL && s->restorable_time == 0 && s->backups == 0 && !s->dropped;
-	return is_needed(r, table) && !has_id(&r->passed, table);
-}
-
-/* After a fork the predecessor has the times and backups of another copy of the cluster. */
-static void end_at_fork(struct recover_plan *s, uint64_t end)
-{
-	if (s->restorable_time > end)
-		s->restorable_time = s->floor <= end ? end : 0;
-	while (s->backups > 0 && s->backup[s->backups - 1] > end)
-		s->backups--;
-}
-
-/* Move a predecessor's table into r, as the table `id`.  It shares no time with the tables of a later cluster. */
-static int inherit_table(struct reading *r, uint64_t id, const struct predecessor *link, struct recover_plan *from)
-{
-	struct recover_plan *s = find_table(r, id), taken = *from;
-	int code = taken.followed ? predecessor_limit_by(&r->old, link, &taken.restorable_time) : 0;
-
-	if (link->is_fork)
-		end_at_fork(&taken, link->end);
-	*from = (struct recover_plan){ .id = 0 };
-	taken.id = id;
-	taken.followed = taken.recovery = false;
-	if (s == NULL) {
-		MEM_PUSH(r->table, r->tables, taken);
-	} else {
-		free(s->name);
-		*s = taken;
-	}
-	return code;
-}
-
-/* A table that is missing in a folder which is there has expired. */
-static int check_folder(struct reading *r, const struct reading *older)
-{
-	bool has;
-	int code = archive_has_folder(&older->old, &has);
-
-	if (code == 0 && !has && r->o->names_n == 0) {
-		log_err("%zu of the tables are left out: only cluster %s has archived them, and this repository lacks "
-		        "its folder; copy that here, or recover them with --repo URL --cluster %s",
-		        older->needed.n, older->old.id, older->old.id);
-		r->incomplete = true;
-	}
-	return code;
-}
-
-static int inherit_from(struct reading *r, const char *cluster, const struct predecessor_origin *v, size_t n)
-{
-	struct reading older = { .old = predecessor_view(&r->old, cluster), .o = r->o, .depth = r->depth + 1 };
-	struct predecessor link;
-	int code = predecessor_find(&r->old, cluster, &link);
-
-	if (code != 0)
-		return code;
-	for (const struct predecessor_origin *o = v; o < v + n; o++)
-		if (strcmp(o->id, cluster) == 0 && lacks(r, o->table, &link))
-			MEM_PUSH(older.needed.v, older.needed.n, o->from);
-	/* The failure of an earlier archive, such as a missing key, does not keep the other tables back. */
-	if (older.needed.n > 0 && read_tables(&older) != 0) {
-		log_err("%zu of the tables are left out: only cluster %s has archived them, and its archive cannot be "
-		        "read",
-		        older.needed.n, cluster);
-		r->incomplete = true;
-		n = 0;
-	}
-	if (older.needed.n > 0)
-		code = check_folder(r, &older);
-	for (const struct predecessor_origin *o = v; o < v + n && code == 0; o++) {
-		struct recover_plan *s = strcmp(o->id, cluster) == 0 ? find_table(&older, o->from) : NULL;
-
-		if (s != NULL && lacks(r, o->table, &link))
-			code = inherit_table(r, o->table, &link, s);
-	}
-	r->incomplete |= older.incomplete;
-	recover_plan_free(older.table, older.tables);
-	free(older.needed.v);
-	return code;
-}
-
-static int inherit(struct reading *r)
-{
-	struct predecessor_origin *origin = NULL;
-	size_t origins = 0;
-	int code = predecessor_origins(&r->old, &origin, &origins);
-
-	for (size_t i = 0; i < origins && code == 0; i++) {
-		size_t first = 0;
-
-		while (strcmp(origin[first].id, origin[i].id) != 0)
-			first++;
-		if (first == i)
-			code = inherit_from(r, origin[i].id, origin, origins);
-	}
-	free(origin);
-	return code;
-}
-
-static int read_tables(struct reading *r)
-{
-	int code = inventory_each(&r->old, NULL, 0, add_table, r);
-
-	item_build_init(&r->build);
-	if (code == 0)
-		code = job_state_list(&r->old, BACKUP_KIND, add_backup, r);
-	if (code == 0)
-		code = read_followed(r);
-	if (code == 0 && !r->o->inexact)
-		code = read_intents(r);
-	if (code == 0 && r->depth < PREDECESSOR_DEPTH_MAX)
-		code = inherit(r);
-	item_build_fini(&r->build);
-	free(r->passed.v);
-	return code;
-}
-
-static bool has_name(const struct reading *r, const char *name)
-{
-	for (size_t i = 0; i < r->tables; i++)
-		if (r->table[i].name != NULL && strcmp(r->table[i].name, name) == 0)
-			return true;
-	return false;
-}
-
-struct search {
-	const struct reading *r;
-	const char *cluster;
+struct sources {
+	struct source *v; /* the lost cluster, and then its predecessors from the newest to the oldest */
+	size_t n;
+	struct recover_plan *p;
 };
 
-static int warn_if_missing(void *arg, struct inventory *i)
+static int newest_source_first(const void *x, const void *y)
 {
-	const struct search *x = arg;
-
-	if (i->definition.n > 0 && !has_name(x->r, i->name))
-		log_warn("table %s is only in the archive of an earlier cluster, and nothing shows that the lost one "
-		         "had it; to get it, repeat this command with --cluster %s %s",
-		         i->name, x->cluster, i->name);
-	return 0;
+	return mem_order_u64(&((const struct source *)y)->link.end, &((const struct source *)x)->link.end);
 }
 
-static int warn_of_unlinked(struct reading *r)
+/* The failure of an earlier archive, such as a missing key, does not keep the other tables back. */
+static int read_sources(struct archive *lost, struct sources *all)
 {
-	struct predecessor_walk w = predecessor_walk_begin(&r->old);
+	struct predecessor_walk w = predecessor_walk_begin(lost);
 
-	/* An earlier archive that cannot be read does not keep the lost cluster's tables from being recovered. */
+	MEM_PUSH(all->v, all->n, (struct source){ .link.end = UINT64_MAX });
+	memcpy(all->v->link.id, lost->id, PREDECESSOR_ID_DIGITS);
 	while (predecessor_walk_next(&w))
-		inventory_each(&w.view, NULL, 0, warn_if_missing, &(struct search){ r, w.view.id });
+		MEM_PUSH(all->v, all->n, (struct source){ .link = *w.link });
+	qsort(all->v + 1, all->n - 1, sizeof *all->v, newest_source_first);
+	if (w.code == 0)
+		w.code = read_source(lost, all->p, all->v);
+	for (struct source *f = all->v + 1; f < all->v + all->n && w.code == 0; f++) {
+		struct archive view = predecessor_view(lost, f->link.id);
+		bool exists;
+
+		f->is_unreadable = folder_exists(&view, &exists) != 0 || !exists || read_source(lost, all->p, f) != 0;
+	}
 	return predecessor_walk_end(&w);
 }
 
-static int by_id(const void *a, const void *b)
+/* A table that is missing in a folder which can be read has expired. */
+static void connect_origin(const struct sources *all, struct node *x, const struct predecessor_origin *o)
 {
-	return mem_order_u64(&((const struct recover_plan *)a)->id, &((const struct recover_plan *)b)->id);
+	x->t.coverage.dropped = x->t.coverage.dropped > 0 ? x->t.coverage.dropped : o->dropped;
+	for (struct source *f = all->v; f < all->v + all->n; f++) {
+		if (strcmp(f->link.id, o->id) != 0 || f == x->source)
+			continue;
+		if (f->is_unreadable && find_node(f, o->from) == NULL)
+			f->lacking += !x->is_archived && x->t.coverage.dropped == 0 && x->source == all->v;
+		else if ((x->origin = find_node(f, o->from)) != NULL)
+			x->origin->is_continued = true;
+	}
 }
 
-int recover_read(const struct archive *lost, const struct recover_read_options *o, struct recover_plan **out, size_t *n,
-                 bool *incomplete)
+/* The node whose folder has the table as of that time: x, or one that it continues.  NULL: none has the table at all. */
+static struct node *find_archived(struct node *x, uint64_t time)
 {
-	struct reading r = { .old = *lost, .o = o };
-	int code = read_tables(&r);
+	struct node *found = NULL;
 
-	for (size_t i = 0; i < o->names_n && code == 0; i++)
-		if (!has_name(&r, o->names[i])) {
-			log_err("table %s: the archive has no table of this name", o->names[i]);
-			code = DDB_EXIT_NEGATIVE;
+	for (unsigned depth = 0; x != NULL && depth < PREDECESSOR_DEPTH_MAX; x = x->origin, depth++) {
+		if (x->is_archived && (found == NULL || x->t.name != NULL))
+			found = x;
+		if (recover_plan_latest(&x->t, time) > 0 || recover_plan_backup(&x->t, time) > 0)
+			break;
+	}
+	return found;
+}
+
+static bool is_name_taken(const struct sources *all, const struct node *x, uint64_t time)
+{
+	for (const struct source *f = all->v; f < all->v + all->n; f++)
+		for (const struct node *o = f->node; o < f->node + f->nodes && f != x->source; o++)
+			if (o->is_taken && o->t.name != NULL && o->t.begins <= time &&
+			    strcmp(o->t.name, x->t.name) == 0)
+				return true;
+	return false;
+}
+
+/*
+ * head: a table that no later one continues.  is_had: the lost cluster had it, or was meant to get it.  The table counts
+ * as dropped when its head was, whichever folder has its items.
+ */
+static void take_table(const struct sources *all, struct node *head, bool is_had)
+{
+	uint64_t time = all->p->time > 0 ? all->p->time : UINT64_MAX;
+	struct node *x = find_archived(head, time);
+
+	if (x == NULL || (head->source != all->v && (x->t.name == NULL || is_name_taken(all, x, time))))
+		return;
+	if (is_had) {
+		x->is_taken = true;
+		x->t.coverage.dropped = head->t.coverage.dropped;
+	} else if (head->t.coverage.dropped == 0 && all->p->names_n == 0) {
+		log_warn("table %s is only in the archive of an earlier cluster, and nothing shows that the lost one "
+		         "had it; to get it, repeat this command with --cluster %s %s",
+		         x->t.name, head->source->link.id, x->t.name);
+	}
+}
+
+/* Returns the newest predecessor whose recovery was only attempted, or NULL. */
+static const struct source *take_tables(const struct sources *all)
+{
+	const struct source *attempted = NULL;
+	bool is_attempt = false;
+
+	for (struct source *f = all->v; f < all->v + all->n; f++)
+		for (size_t i = 0; i < f->origins; i++)
+			connect_origin(all, find_node(f, f->origin[i].table), &f->origin[i]);
+	for (struct source *f = all->v; f < all->v + all->n; f++) {
+		bool has_time = all->p->time > 0 && all->p->time <= f->link.end;
+
+		is_attempt &= !f->link.is_fork;
+		attempted = attempted == NULL && is_attempt ? f : attempted;
+		for (size_t i = 0; i < f->nodes; i++)
+			if (!f->node[i].is_continued)
+				take_table(all, &f->node[i], f == all->v || has_time || is_attempt);
+		is_attempt = (f == all->v || is_attempt) && !f->was_in_service;
+		if (f->lacking > 0 && all->p->names_n == 0) {
+			log_err("%zu of the tables are left out: only cluster %s has archived them, and this "
+			        "repository "
+			        "lacks its folder, or cannot read it; copy that here, or recover them with --repo URL "
+			        "--cluster %s",
+			        f->lacking, f->link.id, f->link.id);
+			all->p->incomplete = true;
 		}
-	if (code == 0 && o->names_n == 0)
-		code = warn_of_unlinked(&r);
-	if (r.tables > 0)
-		qsort(r.table, r.tables, sizeof *r.table, by_id);
-	*out = r.table;
-	*n = r.tables;
-	*incomplete |= r.incomplete;
-	return code;
+	}
+	return attempted;
+}
+
+int recover_read(struct archive *lost, struct recover_plan *p, char attempted[PREDECESSOR_ID_DIGITS + 1])
+{
+	struct sources all = { .p = p };
+	int code = read_sources(lost, &all);
+	const struct source *older = code == 0 ? take_tables(&all) : NULL;
+	const char *unknown;
+
+	if (older != NULL)
+		memcpy(attempted, older->link.id, PREDECESSOR_ID_DIGITS);
+	for (struct source *f = all.v + all.n; f-- > all.v;) {
+		for (struct node *x = f->node; x < f->node + f->nodes; x++)
+			if (x->is_taken)
+				MEM_PUSH(p->v, p->n, x->t);
+			else
+				recover_plan_table_fini(&x->t);
+		free(f->node);
+		free(f->origin);
+	}
+	free(all.v);
+	if (code != 0 || (unknown = recover_plan_select(p)) == NULL)
+		return code;
+	return archive_error(lost, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", unknown);
 }

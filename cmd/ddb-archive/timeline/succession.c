@@ -27,7 +27,7 @@ int succession_state(struct archive *a, const char *folder, enum succession_stat
 	struct archive view = predecessor_view(a, folder);
 	struct heartbeat newest = { .serial = 0 };
 	bool has;
-	int code = archive_has_folder(&view, &has);
+	int code = folder_exists(&view, &has);
 
 	if (code == 0)
 		code = read_newest(&view, &newest);

@@ -161,9 +161,10 @@ TEST(foreign_files_and_missing_old_commits_change_nothing_and_a_damaged_commit_c
 	CHECK(folder_info(&a, &info) == 0 && info.head.serial == 5 && info.newest == 6);
 	CHECK_INT(put_number(&a, "k/f", 1), 0);
 	CHECK_STR(keys_of(LEVEL, "k/"), "a b c d f");
-	CHECK(folder_step_back(&a) == 0 && serial_of(&a) == 5);
-	CHECK(folder_step_back(&a) == 0 && folder_refresh(&a) == 0 && serial_of(&a) == 3);
-	CHECK(folder_step_back(&a) == 0 && folder_step_back(&a) == 0 && folder_step_back(&a) == DDB_EXIT_NEGATIVE);
+	CHECK(folder_pin(&a, 5) == 0 && serial_of(&a) == 5);
+	CHECK(folder_pin(&a, 4) == 0 && folder_refresh(&a) == 0 && serial_of(&a) == 3);
+	CHECK(folder_pin(&a, 1) == 0 && serial_of(&a) == 1 && folder_pin(&a, 5) == 0 && serial_of(&a) == 5);
+	CHECK(folder_pin(&a, 0) == 0 && serial_of(&a) == 7);
 	process_end(&a);
 	bench_close();
 }

@@ -1,0 +1,63 @@
+#include "legacy/legacy_copy.h"
+
+#include "base/log.h"
+#include "format/inventory.h"
+#include "legacy/legacy_tables.h"
+
+int legacy_copy_begin(struct legacy_copy *c)
+{
+	struct row_list reach = { .n = 0 };
+	enum repo_result r = legacy_tables_read_times(c->a, &reach);
+
+	c->rounds = reach.n;
+	c->is_suspect = r == REPO_OK && reach.n > 0 && row_list_at(&reach, reach.n - 1).head.n == 0;
+	if (c->is_suspect)
+		log_err("%s/%s is damaged: tables may be restored to earlier times than possible, and not to a common "
+		        "time",
+		        c->a->id, row_list_at(&reach, reach.n - 1).key);
+	row_list_fini(&reach);
+	return r == REPO_OK ? 0 : archive_failed(c->a, c->a->id, r);
+}
+
+static int has_later_log(struct archive *a, const struct inventory *i, bool *has)
+{
+	int code = 0;
+
+	for (const struct inventory_group *g = i->group; g < i->group + i->groups && code == 0 && !*has; g++)
+		if (g->segments > 0 && (code = segment_load_head(a, &g->segment[g->segments - 1])) == 0)
+			*has = g->segment[g->segments - 1].last_time > i->coverage.time;
+	return code;
+}
+
+/*
+ * Each round replaces the object with the shared times.  A slow copy misses that, because it is gone before its turn.
+ * A copy without deletions has all of them, and also the intents that were resolved long ago.  No name tells those from
+ * an intent that still applies.
+ */
+int legacy_copy_check(struct legacy_copy *c, uint64_t table, bool is_continuous)
+{
+	const char *sign = NULL;
+	bool is_longer = false;
+	uint64_t missing = 0;
+	struct inventory i;
+	int code = inventory_read(c->a, table, &i);
+
+	if (code == 0)
+		code = inventory_missing_slots(c->a, &i, &missing);
+	if (code == 0 && c->rounds == 0 && is_continuous)
+		code = has_later_log(c->a, &i, &is_longer);
+	if (missing > 0)
+		sign = "its newest segments are missing, so it may lack writes from before the time that is listed";
+	else if (is_longer)
+		sign = "its log goes on after the time that is listed, but the object that vouches for later times is "
+		       "missing; if this is a copy, copy the folder reach again";
+	else if (c->rounds > 1 && !c->ignores_intents && coverage_merge_intents(&i.coverage).common < i.coverage.time)
+		sign = "records of unfinished transactions keep it from its latest time.  This repository seems to "
+		       "keep "
+		       "deleted objects, so they are probably obsolete; --inexact ignores them";
+	if (sign != NULL)
+		log_err("table %s: %s", i.name, sign);
+	c->is_suspect |= sign != NULL;
+	inventory_fini(&i);
+	return code;
+}

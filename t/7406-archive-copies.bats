@@ -1,0 +1,214 @@
+#!/usr/bin/env bats
+# Recovery from a copy of the archive that was made in any order, without deletions, only in part, or with foreign files.
+load bash/helpers
+
+setup() {
+	temp_dir
+	mkdir "$TEMP/repo" "$TEMP/copy"
+}
+
+new_cluster() { # NAME [ARCHIVE [OPTION...]]
+	DDB_HOME_WANTED=$TEMP/$1 cluster_start --replicas 1 "${@:3}"
+	[ $# -eq 1 ] || ddb config set archive "dir:$2"
+}
+
+ids() { # TABLE
+	ddb scan "$1" --consistent | jq -r .id | sort | xargs
+}
+
+put_both() { # ID
+	ddb call TransactWriteItems "$(jq -n --arg id "$1" '{TransactItems: [{Put: {TableName: ("east", "west"), Item: {id: {S: $id}}}}]}')"
+}
+
+# Two tables get the item 1, and then 2.  $TEMP/early is a copy of the archive from in between.  Sets OLD and WEST, the folders.
+two_states() { # [OPTION...]
+	local table
+	new_cluster a "$TEMP/repo" "$@"
+	for table in east west; do
+		ddb create $table --key id
+		ddb recovery $table on
+		ddb-archive push $table
+	done
+	put_both 1
+	ddb user create alice
+	ddb down
+	cp -a "$TEMP/repo" "$TEMP/early"
+	new_cluster a
+	put_both 2
+	ddb user create bob
+	ddb down
+	OLD=$(sed -n 's/^cluster //p' "$DDB_HOME/cluster")
+	WEST=$(cd "$TEMP/repo" && find "$OLD/t" -mindepth 1 -maxdepth 1 | sort | tail -n 1)
+}
+
+copy_all() {
+	rm -rf "$TEMP/copy"
+	cp -a "$TEMP/repo" "$TEMP/copy"
+}
+
+# The objects under this folder of the copy that the early state lacks.
+later_objects() { # FOLDER
+	comm -23 <(cd "$TEMP/copy" && find "$1" -type f | sort) <(cd "$TEMP/early" && find "$1" -type f | sort) | sed "s,^,$TEMP/copy/,"
+}
+
+recover_copy() { # STATUS [OPTION...]
+	run "-$1" --separate-stderr ddb-archive recover --repo "dir:$TEMP/copy" --json "${@:2}"
+}
+
+column() { # FIELD
+	jq -r ".$1" <<<"$output" | paste -sd,
+}
+
+@test "copy: recover restores the newest complete state at one time, says what is missing, and exits with 3" {
+	local newest planned
+	two_states
+	new_cluster b
+	copy_all
+	touch "$TEMP/copy/$OLD"/{.DS_Store,commit/.partial,t/x} "$TEMP/copy/$WEST/notes.txt"
+	mkdir "$TEMP/copy/$(printf %032d 7)" && touch "$TEMP/copy/$(printf %032d 7)/README"
+	cp -an "$TEMP/early/." "$TEMP/copy" || : # what was deleted since
+	recover_copy 0 --dry-run
+	newest=$(column time)
+
+	# Commits are missing.  The older users could be those from before a revocation.
+	later_objects "$OLD/commit" | xargs rm
+	recover_copy 3 --dry-run
+	assert_regex "$stderr" 'commit [0-9]+ of its manifest is damaged or missing'
+	assert_regex "$stderr" 'the users, roles and keys are left out'
+	assert_not_equal "$(column time)" "$newest"
+
+	copy_all
+	truncate -s 40 "$(find "$TEMP/copy/$OLD/commit" -type f | sort | head -n 1)"
+	recover_copy 3 --dry-run
+	assert_equal "$(column result)" planned,planned
+
+	copy_all
+	later_objects "$OLD/access" | xargs rm
+	recover_copy 3 --dry-run
+	assert_regex "$stderr" 'so the users, roles and keys are left out'
+	assert_equal "$(column time)" "$newest"
+
+	# One table has nothing but the newest commit.
+	copy_all
+	find "$TEMP/copy/$WEST" -type f -delete
+	find "$TEMP/copy/$OLD/commit" -type f | sort | tail -n +2 | xargs rm
+	recover_copy 3 --dry-run
+	assert_equal "$(column result) $(column time)" "planned,left out ${newest%,*},null"
+
+	copy_all
+	later_objects "$WEST" | xargs truncate -s 10
+	recover_copy 3 --dry-run
+	planned=$(column time)
+	recover_copy 3
+	assert_regex "$stderr" 'table west: the archive [0-9a-f]+ is incomplete'
+	assert_equal "$(column time) $(column source)" "$planned common time,common time"
+	assert_equal "${planned%,*}" "${planned#*,}"
+	assert_equal "$(ids east) / $(ids west)" '1 / 1'
+	run -0 ddb user list
+	assert_output --partial bob
+}
+
+last_inherited() { # TABLE
+	ddb call DescribeContinuousBackups "{\"TableName\":\"$1\"}" | jq -er '[.. | .Gaps? // empty | .[]] | .[0].FromDateTime'
+}
+
+# bats test_tags=long
+@test "copy: the new cluster offers only the times that the copy has, until it is completed and adopted" {
+	local time
+	two_states
+	copy_all
+	later_objects "$WEST" | xargs rm
+	new_cluster b "$TEMP/copy"
+	run -3 --separate-stderr ddb-archive recover --json
+	time=$(date -d "$(column time | cut -d, -f1)" +%s.%N)
+	wait_for last_inherited west
+	last_inherited west | jq -e ". <= $time + 0.001"
+	ddb backup west
+	cp -a "$TEMP/repo/." "$TEMP/copy"
+	last_inherited west | jq -e ". <= $time + 0.001"
+	ddb-archive adopt
+	last_inherited west | jq -e ". > $time + 0.001"
+	ddb down
+	new_cluster c "$TEMP/copy"
+	run -0 ddb-archive recover
+	assert_equal "$(ids east) / $(ids west)" '1 / 1'
+}
+
+# bats test_tags=long
+@test "copy: an earlier commit serves if the copy lacks what prune has merged" {
+	local i
+	two_states
+	new_cluster a
+	for i in $(seq 3 22); do
+		ddb put west "{\"id\":\"$i\"}"
+		ddb-archive push west
+	done
+	ddb down
+	copy_all
+	ddb-archive prune --home "$TEMP/a"
+	cp -a "$TEMP/repo/$OLD/commit" "$TEMP/copy/$OLD"
+	new_cluster b
+	run ddb-archive recover --repo "dir:$TEMP/copy"
+	assert_equal "$(ddb scan west --count)" 22
+}
+
+# bats test_tags=long
+@test "copy: the commands of ddb-archive(8) make copies under load that verify and recover" {
+	local tool i
+	command -v rsync rclone >/dev/null || skip 'rsync or rclone is missing'
+	two_states
+	new_cluster a
+	for tool in rsync rclone; do
+		mkdir "$TEMP/$tool"
+		for i in 3 4 5; do
+			put_both "$i"
+			ddb-archive push east west 3>&- &
+			copy_with $tool || : # files may vanish meanwhile
+			wait $!
+		done
+		ddb-archive flush
+		wait_for eval "copy_with $tool && ddb-archive verify --repo dir:$TEMP/$tool"
+	done
+	ddb down
+	for tool in rsync rclone; do
+		new_cluster "from-$tool"
+		ddb-archive recover --repo "dir:$TEMP/$tool" east west
+		assert_equal "$(ids east) / $(ids west)" '1 2 3 4 5 / 1 2 3 4 5'
+		ddb down
+	done
+}
+
+copy_with() { # TOOL
+	grep "^$1 " "$DDB_ROOT/man/ddb-archive.8" | sed -E "s,/mnt/archive|main:[^ ]*,$TEMP/repo,; s,/mnt/copy|other:[^ ]*,$TEMP/$1," |
+		RCLONE_CONFIG=$TEMP/rclone.conf bash -e
+}
+
+# bats test_tags=long
+@test "copy: without a manifest, recover reports missing segments, missing times, and obsolete intents" {
+	two_states --format-level 10
+	new_cluster b
+	copy_all
+	recover_copy 0 --dry-run east west
+
+	find "$TEMP/copy/$WEST" -path '*/log/*' -type f | sort | tail -n 1 | xargs rm
+	recover_copy 3 --dry-run east west
+	assert_regex "$stderr" 'table west: its newest segments are missing'
+
+	copy_all
+	truncate -s 20 "$TEMP/copy/$OLD"/reach/*
+	recover_copy 3 --dry-run east west
+	assert_regex "$stderr" 'is damaged: tables may be restored to earlier times'
+	rm -r "$TEMP/copy/$OLD/reach"
+	recover_copy 3 --dry-run east west
+	assert_regex "$stderr" 'table west: its log goes on after the time that is listed'
+
+	copy_all
+	cp -a "$TEMP/early/$OLD/reach" "$TEMP/copy/$OLD"
+	mkdir -p "$TEMP/copy/$OLD/intent"
+	set -- "$(basename "$TEMP/early/$OLD"/reach/*)" "$(basename "$TEMP/repo/$OLD"/reach/*)"
+	touch "$TEMP/copy/$OLD/intent/${WEST##*/}-$1-$1-$2-0000000000000001"
+	recover_copy 3 --dry-run east west
+	assert_regex "$stderr" 'table west: records of unfinished transactions .* --inexact ignores them'
+	recover_copy 0 --inexact east west
+	assert_equal "$(ids east) / $(ids west)" '1 2 / 1 2'
+}
