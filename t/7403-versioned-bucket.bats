@@ -110,31 +110,27 @@ stored() { # PATTERN: how many versions have such a key
 }
 
 @test "real S3: in a versioned bucket prune frees space and markers, and keeps the versions that others have deleted" {
-	local table cluster first
-	cluster=$PREFIX/$(sed -n 's/^cluster //p' "$DDB_HOME/cluster")
+	local table first
 	ddb create pruned --key id
 	ddb put pruned '{"id":"1"}'
 	ddb-archive push pruned
 	ddb put pruned '{"id":"2"}'
 	ddb-archive snapshot pruned
-	wait_for stored "^$cluster/reach/"               # prune frees only what is older than that
 	ddb down
-	first=$PREFIX/$(ddb-archive prune --dry-run --keep-within 1ms pruned | grep -m 1 '/snap/.*/end$')
+	first=$PREFIX/$(ddb-archive prune --dry-run --keep-within 1ms pruned | grep -m 1 /snap/)
 	table=${first%/g/*}
 	run -0 stored "^$first"
+	# A run that is stopped between a deletion and that of the versions, and somebody's mistake.
+	run -3 ddb-archive prune --keep-within 1ms --max-delete 1 pruned
+	run -0 stored "^$first"
+	admin s3 DELETE "test/$first"
+	admin s3 PUT "test/$table/notes" old
+	admin s3 DELETE "test/$table/notes"
 	run -0 ddb-archive prune --keep-within 1ms pruned
+	assert_output --partial 'objects deleted'
 	refute_output --partial ' 0 freed'
 	run -1 stored "^$first"
-	assert_no_output eval "marked | sed '\\,/reach/,d; \\,/_tmp/,d'"
-	# What an earlier version leaves behind, and somebody's mistake.
-	for name in "$first" "$cluster"/reach/000000000000000{1,2} "$cluster/intent/$(printf %016x- 2 3 3 4)0000000000000005" \
-		"$table/def/00000000000000ff"; do
-		admin s3 PUT "test/$name" old
-		admin s3 DELETE "test/$name"
-	done
-	run -0 ddb-archive prune
-	assert_equal "$(marked)" "$table/def/00000000000000ff"
-	run -1 stored "^$first\|/reach/000000000000000"
+	assert_equal "$(marked | grep -v /_tmp/)" "$table/notes"
 	run -0 ddb-archive verify pruned
 	assert_equal "$(ddb-archive restore pruned --offline --print | wc -l)" 2
 }

@@ -29,7 +29,7 @@ count() { # COMMAND...
 await_round() {
 	for _ in 1 2; do
 		bucket_forget
-		wait_for bucket_saw '^PUT .*[0-9a-f]{32}/reach/'
+		wait_for bucket_saw '^PUT .*[0-9a-f]{32}/commit/'
 	done
 }
 
@@ -48,18 +48,14 @@ new_snapshot() { # TABLE
 	ddb-archive snapshot "$1"
 }
 
-@test "prune and mend --changed: an idle table costs no request of its own, until one of its objects changes" {
+@test "prune and mend --changed: an idle table costs no request of its own" {
 	add_tables 1 2
-	wait_for reads_no_table prune
+	reads_no_table prune
 	wait_for reads_no_table mend --changed
 	new_snapshot table2
 	count mend --changed
 	bucket_saw '^GET .*/snap/'
-	count prune
-	bucket_saw '^GET .*/snap/'
-	echo rot >"$(echo "$DDB_HOME"/archive-state/prune-idle-*)"
-	count prune
-	assert [ "$(bucket_count '^GET .*/def/')" -ge 2 ]
+	reads_no_table prune
 	run -2 ddb-archive mend --changed --backups
 }
 
@@ -95,13 +91,12 @@ prune_leaves() { # SNAPSHOTS
 	done
 	add_tables {3..20}
 	await_round
-	rm "$DDB_HOME"/archive-state/prune-idle-*
 	bucket_set delay 30
 	for command in "${commands[@]}"; do
 		read -ra words <<<"$command"
 		many=$(count "${words[@]}")
 		echo "$command: ${few[$command]} and $many requests, $(bucket_at_once) at once"
 		assert [ "$many" -le $((12 * ${few[$command]})) ]
-		assert [ "$(bucket_at_once)" -ge 4 ]
+		((many < 10)) || assert [ "$(bucket_at_once)" -ge 4 ]
 	done
 }

@@ -20,6 +20,7 @@ begin() {
 	cluster_stop # `ddb config` would refuse Garage
 	echo "archive ${BUCKET_ARCHIVE[*]}" >>"$DDB_HOME/cluster"
 	cluster_start --replicas 1
+	[ -z "${KEYED:-}" ] || ddb-archive key
 	ddb create things --key id:N --provisioned 5:5
 	write 1
 	ddb recovery things on
@@ -30,8 +31,13 @@ begin() {
 	write {11..22}
 }
 
-objects() { # FOLDER
-	bucket_repo list | grep -c "/$1/"
+objects() { # of the log
+	bucket_repo list | grep -c /log/
+}
+
+# The first slots of the segments that have ten entries or more.
+merged() {
+	ddb-archive list things --segments --json | jq -s '[.[].slot] | range(length - 1) as $i | select(.[$i + 1] - .[$i] >= 10) | .[$i]'
 }
 
 ids() {
@@ -62,8 +68,8 @@ merges() {
 	all=$(ddb-archive cat things)
 	later=$(ddb-archive cat things --from-time "$MIDDLE")
 	quiet ddb-archive prune
-	assert_equal "$(objects merged)" 1
-	assert [ "$(objects log)" -le 4 ]
+	assert_equal "$(merged | wc -l)" 1
+	assert [ "$(objects)" -le 4 ]
 	assert_equal "$(ddb-archive cat things)" "$all"
 	assert_equal "$(ddb-archive cat things --from-time "$MIDDLE")" "$later"
 	write 23
@@ -107,19 +113,42 @@ merges() {
 	write {24..43}
 	ddb-archive prune
 	ddb-archive snapshot things
-	assert_equal "$(objects merged)" 2
+	assert [ "$(objects)" -le 4 ]
 	ddb-archive prune --keep-within 1ms
-	assert_equal "$(objects merged)" 1
+	assert_equal "$(merged | wc -l)" 1
 	quiet ddb-archive verify
 	ddb restore "$BACKUP" --as copy
 	assert_equal "$(ddb scan copy | jq .id | sort | xargs)" '1 2'
+}
+
+@test "merge: a recovery kit reads after a prune all that it could read before" {
+	KEYED=true begin
+	cp "$DDB_HOME/archive.key" "$TEMP/old.key"
+	ddb-archive key
+	write {23..42}
+	quiet ddb-archive prune
+	assert_equal "$(merged | wc -l)" 2
+	restores 10 --to-time "$MIDDLE" --offline --key-file "$TEMP/old.key"
+	restores 42
+
+	# The manifest moves on to the new key when nothing is left that the kit could read.
+	ddb-archive snapshot things
+	ddb-archive prune --keep-within 1ms
+	run -0 ddb-archive list --key-file "$TEMP/old.key"
+	ddb-archive prune --keep-within 1ms --delete-backup "$BACKUP"
+	wait_for is_closed_to_old_key
+}
+
+is_closed_to_old_key() {
+	ddb user create "user$RANDOM" && ddb-archive flush && ddb-archive prune --keep-within 1ms || return
+	! ddb-archive list --key-file "$TEMP/old.key"
 }
 
 # bats test_tags=long
 @test "merge: prune is killed before each step, and the next run goes on" {
 	local step
 	begin
-	for step in '^PUT .*/merged/' '^GET .*/merged/' '^DELETE .*/log/[0-9a-f]*[048c]( |$)'; do
+	for step in '^GET .*/log/' '^PUT .*/log/' '^DELETE .*/log/.*[0-7]( |$)'; do
 		bucket_forget
 		bucket_set hold "$step"
 		ddb-archive prune 3>&- &
@@ -130,8 +159,8 @@ merges() {
 		is_sound 22
 	done
 	quiet ddb-archive prune
-	assert_equal "$(objects merged)" 1
-	assert [ "$(objects log)" -le 8 ]
+	assert_equal "$(merged | wc -l)" 1
+	assert [ "$(objects)" -le 4 ]
 	is_sound 22
 }
 
@@ -145,7 +174,7 @@ merges() {
 	reader=$!
 	wait_for bucket_saw '^GET .*/log/.* 1[0-9]$'
 	ddb-archive prune --endpoint "http://127.0.0.1:$BUCKET_SERVER_PORT"
-	assert_equal "$(objects merged)" 1
+	assert_equal "$(merged | wc -l)" 1
 	bucket_set hold
 	wait "$reader"
 	assert_equal "$(ids <"$TEMP/items")" "$(seq 22 | xargs)"
@@ -156,7 +185,7 @@ merges() {
 	local name
 	begin
 	ddb-archive prune
-	name=$(bucket_repo list | grep -o '[^ ]*/merged/.*')
+	name=$(bucket_repo list | grep -o "[^ ]*/log/$(printf %016x "$(merged)")-.*")
 	bucket_repo delete "$name"
 	echo rot | bucket_repo put "$name"
 	run -1 ddb-archive verify

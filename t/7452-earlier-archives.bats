@@ -52,7 +52,8 @@ objects() {
 }
 
 has_merged() {
-	has_output -F /merged/ objects
+	ddb-archive list things --segments --json |
+		jq -se 'group_by(.partition) | any(map(.slot) as $v | range(length - 1) | $v[. + 1] - $v[.] >= 16)'
 }
 
 is_continued() { # COMMIT ARCHIVE...

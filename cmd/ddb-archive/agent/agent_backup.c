@@ -1,7 +1,10 @@
 /* agent_backup: requests about backups. */
+#include <stdlib.h>
+
 #include "agent/agent_impl.h"
 #include "base/clock.h"
 #include "base/exit.h"
+#include "base/mem.h"
 #include "data/attr.h"
 #include "data/namespace.h"
 #include "folder/folder.h"
@@ -148,11 +151,16 @@ static void delete_backup(struct agent_request *q)
 	code = predecessor_is_view(&of) ? 0 : review_may_erase(q->a, &may_erase);
 	if (code == 0)
 		code = may_erase ? backup_delete(q->a, q->id) : backup_hide(q->a, of.id, q->id);
-	if (code != 0 && folder_is_full(q->a))
-		archive_error(q->a, code,
-		              "the archive's repository is full, so the deletion cannot be recorded; on a host of the "
-		              "cluster, run `ddb-archive prune --delete-backup %s`",
-		              q->id);
+	if (code != 0 && folder_is_full(q->a)) {
+		char *text = mem_fmt(
+			"The archive's repository is full, so the deletion cannot be recorded. On a host of the "
+			"cluster, run: ddb-archive prune --delete-backup %s",
+			q->id);
+
+		agent_answer(q, RESULT_NO_BACKUPS, bytes_str(text));
+		free(text);
+		return;
+	}
 	if (code != 0) {
 		agent_fail(q, code);
 		return;

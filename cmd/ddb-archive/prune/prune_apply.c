@@ -96,8 +96,8 @@ static bool has_expired(const struct prune *p, struct archive *a, const struct i
 {
 	const struct coverage *c = &i->coverage;
 
-	if (c->dropped > 0)
-		return MAX(c->dropped, c->time) < limit;
+	if (c->dropped > 0) /* one that has expired under a shorter period has no floor */
+		return MAX(c->dropped, c->time) < limit || c->floor == 0;
 	if ((c->time > 0 ? c->time : inventory_created(i)) >= limit)
 		return false;
 	if (!predecessor_is_view(a))
@@ -184,6 +184,9 @@ static int survey_table(struct archive *a, void *arg, struct inventory *i)
 		         (struct surveyed){ i->table, mem_str(i->name), plan.limit, plan.base_slots, plan.expired,
 		                            has_work(&plan) });
 		add_objects(f, &plan.rows);
+		/* In format 1 a row goes with its object.  One must be left, or no later run would raise the floor. */
+		if (f->is_legacy && p->mode == SWEEP_FULL && plan.rows.n > 0)
+			row_list_remove(&f->objects, row_list_at(&plan.rows, plan.rows.n - 1).object);
 		pthread_mutex_unlock(&f->lock);
 	}
 	if (code == 0 && !f->is_legacy && !p->o.dry_run && p->mode != SWEEP_FULL && !predecessor_is_view(a))
@@ -206,7 +209,7 @@ static int update_coverage(struct archive *a, const struct prune_plan *plan, uin
 	if (plan->expired) {
 		c.ranges = c.intents = 0;
 		c.followed = false;
-		c.dropped = c.dropped > 0 ? c.dropped : MIN(now, plan->limit - 1);
+		c.dropped = c.dropped > 0 ? c.dropped : now;
 	}
 	if (plan->expired && !plan->is_legacy)
 		c.floor = c.time = c.slots = 0;

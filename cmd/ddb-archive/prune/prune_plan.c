@@ -28,6 +28,17 @@ static void keep_for_earlier_version(struct restore_plan_step *s)
 		s->begin--;
 }
 
+/* Many backups may begin with the same snapshot. */
+static void add_range(struct prune_plan *p, struct legacy_pruned_range range)
+{
+	for (struct legacy_pruned_range *r = p->kept; r < p->kept + p->kepts; r++)
+		if (r->group == range.group && r->from == range.from) {
+			r->next = r->next == 0 || range.next == 0 ? 0 : MAX(r->next, range.next);
+			return;
+		}
+	MEM_PUSH(p->kept, p->kepts, range);
+}
+
 static int keep_step(struct prune_plan *p, struct restore_plan_step s)
 {
 	struct legacy_pruned_range range = { .group = s.g->group };
@@ -45,7 +56,7 @@ static int keep_step(struct prune_plan *p, struct restore_plan_step s)
 		code = segment_load_head(p->a, last);
 		range.next = MAX(s.slot, MAX(last->first, last->last) + 1);
 	}
-	MEM_PUSH(p->kept, p->kepts, range);
+	add_range(p, range);
 	return code;
 }
 

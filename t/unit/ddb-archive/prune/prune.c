@@ -107,8 +107,16 @@ TEST(nothing_is_given_up_for_a_snapshot_that_is_damaged_or_incomplete)
 	bench_close();
 }
 
+static int delete_backup(struct archive *a, void *arg)
+{
+	(void)arg;
+	return rows_delete_all(a, "backup/");
+}
+
 TEST(of_a_dropped_table_only_the_backups_stay)
 {
+	struct buf out = { 0 };
+
 	for (unsigned level = 10; level <= 11; level++) {
 		begin(level);
 		enter_backup("asked", "Created", 1);
@@ -118,11 +126,13 @@ TEST(of_a_dropped_table_only_the_backups_stay)
 		CHECK_INT(prune_with("--quiet"), 0);
 		CHECK_STR(layout(), "@1 1-2");
 		CHECK_INT(floor_of_table(), 0);
-		CHECK_INT(prune_with("--delete-backup=" ID), 0);
+		CHECK_INT(folder_commit(&bench, delete_backup, NULL), 0);
+		CHECK_INT(bench_run(cmd_prune, "--keep-within=36500d", "--quiet", &out), 0); /* it stays expired */
 		CHECK_STR(keys_of(level, "t"), "");
 		CHECK(has_files(0, "t/*") && has_files(0, "dropped/*"));
 		bench_close();
 	}
+	buf_fini(&out);
 }
 
 CHECK_MAIN(X(the_period_begins_with_the_last_snapshot_before_the_limit)
