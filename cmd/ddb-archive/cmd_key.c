@@ -13,6 +13,7 @@
 #include "cli/report.h"
 #include "cmd.h"
 #include "crypto/host_keys.h"
+#include "folder/folder.h"
 #include "home/here.h"
 #include "home/home.h"
 #include "keys/key_rewrite.h"
@@ -23,6 +24,7 @@
 #include "timeline/timeline.h"
 
 #define SHARE_MS 120000
+#define KIT_CHECK_MS 30000
 
 struct key_command {
 	struct archive_options o;
@@ -99,7 +101,21 @@ static void warn_of_other_keys(const struct key_command *k)
 		         "this cluster's, add their keys with `ddb-archive key --add FILE`");
 }
 
-/* Announce the key in the repository, so that processes without it stop writing plaintext. */
+/* Any commit encrypts a plain manifest.  One that this host cannot read does not keep it from adding keys. */
+static int encrypt_manifest(struct archive *a)
+{
+	struct folder_info info;
+
+	if (folder_try_refresh(a) != REPO_OK || folder_info(a, &info) != 0 || info.is_legacy ||
+	    info.key_id != KEYRING_NONE)
+		return 0;
+	return folder_commit(a, NULL, NULL);
+}
+
+/*
+ * Stop processes without the key from writing plaintext.  An encrypted manifest does that.  The announcement is for
+ * folders that are empty or have format 1, and for earlier versions.
+ */
 static int announce_key(const struct key_command *k, bool is_first)
 {
 	struct archive_options with = k->o;
@@ -114,7 +130,7 @@ static int announce_key(const struct key_command *k, bool is_first)
 	code = timeline_open(&a, &with);
 	if (code == 0) {
 		r = repo_announce_key(a.repo);
-		code = r == REPO_OK ? 0 : archive_failed(&a, "key", r);
+		code = r == REPO_OK ? encrypt_manifest(&a) : archive_failed(&a, "key", r);
 	}
 	if (code == 0 && !k->o.quiet) {
 		buf_fmt(&line,
@@ -216,7 +232,7 @@ static int check_rewritten(const struct key_command *k, const struct key_usage *
 	return code;
 }
 
-static int remove_key(const struct key_command *k, const struct key_usage *u)
+static int remove_key(struct key_command *k, const struct key_usage *u)
 {
 	const char *why = NULL;
 	int code;
@@ -227,6 +243,9 @@ static int remove_key(const struct key_command *k, const struct key_usage *u)
 		why = "it encrypts new objects; `ddb-archive key` makes another one";
 	else if (key_tally_bytes(&u->tally, k->remove) > 0)
 		why = "objects need it; run `ddb-archive key --rewrite` first";
+	else if (folder_try_refresh(&k->a) != REPO_OK)
+		why = "the manifest cannot be read, so it is unknown which predecessors may need the key; see `ddb "
+		      "status`";
 	else if (key_usage_is_in_doubt(&k->a))
 		why = "the archive has vanished or was replaced, and may need the key when it is put back; see `ddb "
 		      "status`";
@@ -242,7 +261,7 @@ static int remove_key(const struct key_command *k, const struct key_usage *u)
 	return code;
 }
 
-/* A key that `ddb encrypt` has made is not announced yet.  An archive that is still empty gets it with its sentinel. */
+/* A key that `ddb encrypt` has made is not announced yet.  An archive that is still empty gets it with a later count. */
 static void announce_counted_key(const struct key_command *k, const struct key_usage *u)
 {
 	bool announced, has_objects = false;
@@ -255,7 +274,7 @@ static void announce_counted_key(const struct key_command *k, const struct key_u
 		log_warn("key: %s", repo_why(k->a.repo));
 }
 
-static int use_count(const struct key_command *k, const struct key_usage *u)
+static int use_count(struct key_command *k, const struct key_usage *u)
 {
 	int code;
 
@@ -264,6 +283,25 @@ static int use_count(const struct key_command *k, const struct key_usage *u)
 		return remove_key(k, u);
 	code = k->o.quiet ? 0 : show_usage(k, u);
 	return code == 0 && k->rewrite ? check_rewritten(k, u) : code;
+}
+
+/* Only `ddb kit` can compare the last kit with the present keys.  Scripts may rely on a rewrite, so it is not refused. */
+static void warn_of_kits(const struct key_command *k)
+{
+	char *program = spawn_sibling("ddb");
+	const char *const args[] = { program, "kit", "check", "--home", k->a.home, NULL };
+	const struct spawn_opts check = { .args = args, .in = SPAWN_NULL, .out = SPAWN_NULL, .err = SPAWN_NULL };
+	int status;
+
+	if (!k->o.quiet)
+		log_info("after the rewrite, recovery kits and key files without the key " KEYRING_ID
+		         " no longer open the archive",
+		         repo_key(k->a.repo));
+	if (k->o.key_file == NULL && home_has(k->a.home, SETTINGS_COPY_DIR SETTINGS_COPY_KIT) &&
+	    (spawn_run(&check, KIT_CHECK_MS, NULL, &status) != 0 || status != 0))
+		log_warn("the last recovery kit is not current; if it lacks this key, no backup can be recovered with "
+		         "it after the rewrite; run `ddb kit save FILE` now");
+	free(program);
 }
 
 static int go_through_objects(struct key_command *k)
@@ -276,6 +314,8 @@ static int go_through_objects(struct key_command *k)
 		log_err("there is no %s; `ddb-archive key` makes it", k->path);
 		return DDB_EXIT_USAGE;
 	}
+	if (k->rewrite)
+		warn_of_kits(k);
 	code = cron_begin(&cron, &k->a, "key", k->rewrite ? CRON_REWRITE : 0, &(struct cron_options){ .max_ms = 0 });
 	if (code == 0)
 		code = k->rewrite ? key_rewrite_run(&k->a, &cron, &u) : key_usage_count(&k->a, &cron, &u);
@@ -315,7 +355,7 @@ int cmd_key(int argc, char **argv)
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(k.o),
 		OPT_FLAG(0, "count", "instead, show how many bytes each key has encrypted", &k.count),
-		OPT_FLAG(0, "rewrite", "instead, encrypt all objects anew with the first key", &k.rewrite),
+		OPT_FLAG(0, "rewrite", "instead, encrypt all objects again with the first key", &k.rewrite),
 		OPT_STR(0, "add", "FILE", "instead, append the keys of another key file", &k.add),
 		OPT_STR(0, "remove", "ID", "instead, remove a key that no object needs", &id),
 		OPT_FLAG('j', "json", "print a count as one JSON object per line", &k.json),

@@ -32,7 +32,6 @@
 #endif
 
 #define NOREPLACE 1 /* RENAME_NOREPLACE */
-#define EXCHANGE 2  /* RENAME_EXCHANGE */
 #define NOWAIT 8    /* RWF_NOWAIT */
 #define POLL_MS 5
 #define FDS_MAX (1 << 20) /* the default of fs.nr_open */
@@ -183,11 +182,6 @@ int compat_epoll_wait_us(int epoll, struct epoll_event *events, int events_max, 
 int compat_rename_noreplace(int dir, const char *from, const char *to)
 {
 	return (int)syscall(SYS_renameat2, dir, from, dir, to, NOREPLACE);
-}
-
-int compat_rename_exchange(int dir, const char *one, const char *other)
-{
-	return (int)syscall(SYS_renameat2, dir, one, dir, other, EXCHANGE);
 }
 
 /* The kernel takes the offset as two longs, of which a 64-bit one ignores the second. */

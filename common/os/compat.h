@@ -37,8 +37,6 @@ void compat_close_from(int first);
 int compat_epoll_wait_us(int epoll, struct epoll_event *events, int events_max, uint64_t limit_us);
 /* Rename within a directory; EEXIST if `to` exists (renameat2).  There is no atomic fallback, so it has none. */
 int compat_rename_noreplace(int dir, const char *from, const char *to);
-/* Likewise, swap two files; ENOENT if one is missing.  EINVAL: the file system cannot, as NFS. */
-int compat_rename_exchange(int dir, const char *one, const char *other);
 /*
  * pread of what the page cache has (RWF_NOWAIT, Linux 4.14); EAGAIN if that is nothing.  EOPNOTSUPP: the kernel or the
  * file system cannot tell, and the caller must read in a way that may wait.

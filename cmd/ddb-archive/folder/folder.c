@@ -147,6 +147,8 @@ static enum repo_result open_commit(struct archive *a, uint64_t serial, struct b
 {
 	s->key_id = encrypt_id_of(stored);
 	s->stored_bytes = stored.n;
+	if (s->key_id == KEYRING_NONE && strcmp(a->id, a->timeline) == 0)
+		repo_assume_plain(a->repo); /* `ddb-archive key` would have encrypted the manifest */
 	return commit_open(a, serial, stored, &s->manifest);
 }
 

@@ -65,7 +65,7 @@ enum repo_result folder_heartbeat(struct archive *a, struct heartbeat *out);
 int folder_commit(struct archive *a, int (*edit)(struct archive *a, void *arg), void *arg);
 bool folder_is_full(struct archive *a); /* the last commit of this process has failed with REPO_FULL */
 
-/* These three are for edits. */
+/* These four are for edits. */
 void folder_set_swept(struct archive *a, uint64_t serial); /* see struct manifest_head; it never goes back */
 void folder_take_over(struct archive *a);                  /* makes a->timeline the owner */
 enum folder_renewal {
@@ -74,6 +74,7 @@ enum folder_renewal {
 	FOLDER_DROP_LOST = 4, /* the same, and give up the rows of pages of which both copies are missing or damaged */
 };
 void folder_renew(struct archive *a, unsigned how);
+void folder_set_key(struct archive *a, uint64_t key_id); /* FOLDER_NEW_KEY with any key of the key file */
 
 /* --- ownership ---------------------------------------------------------------------------------------------------- */
 

@@ -74,6 +74,12 @@ void folder_renew(struct archive *a, unsigned how)
 	a->edit->renewal |= how;
 }
 
+void folder_set_key(struct archive *a, uint64_t key_id)
+{
+	folder_renew(a, FOLDER_NEW_PAGES);
+	a->edit->key_id = key_id;
+}
+
 /* Run all edits on *next.  Returns true if the result is to be stored. */
 static bool run_edits(struct committing *c, struct folder_state **next)
 {

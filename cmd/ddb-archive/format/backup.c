@@ -74,7 +74,8 @@ static int choose_id(struct archive *a, uint64_t ms, char id[JOB_STATE_ID_MAX])
 	return predecessor_walk_end(&w);
 }
 
-static void build_request(struct item_build *b, const struct backup_request *q, const char *id, uint64_t now_ms)
+static void build_request(struct item_build *b, const struct backup_request *q, const char *id, uint64_t now_ms,
+                          uint64_t key_id)
 {
 	char *arn = mem_fmt("%.*s/" BACKUP_KIND "/%s", BYTES_ARG(object_bytes(q->definition, "TableArn")), id);
 
@@ -85,6 +86,8 @@ static void build_request(struct item_build *b, const struct backup_request *q, 
 	attr_put_str(b, "Type", q->system ? "SYSTEM" : "USER");
 	attr_put_u64(b, "Created", now_ms);
 	attr_put_u64(b, "Catalogued", 1);
+	if (key_id != KEYRING_NONE)
+		attr_put_u64(b, "ArchiveKey", key_id);
 	if (q->final)
 		attr_put_u64(b, "Final", 1);
 	attr_copy_as(b, q->definition, "Id", "Table");
@@ -111,7 +114,7 @@ int backup_create(struct archive *a, const struct backup_request *q, char id[JOB
 
 	if (code != 0)
 		return code;
-	build_request(&b, q, id, now_ms);
+	build_request(&b, q, id, now_ms, repo_key(a->repo));
 	code = job_state_begin(a, &job, &b);
 	if (code == 0 && out != NULL)
 		describe(out, item_build_view(&b), BYTES_NONE, false, NULL);

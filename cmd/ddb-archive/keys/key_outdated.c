@@ -1,59 +1,62 @@
 #include "keys/key_outdated.h"
 
-#include <string.h>
-#include <sys/param.h>
+#include <stdlib.h>
 
 #include "base/mem.h"
-#include "keys/key_scan.h"
+#include "data/attr.h"
+#include "folder/rows.h"
 
-struct finding {
-	struct archive *a;
-	struct key_outdated at; /* the partition that is being listed */
-	uint64_t snapshot;      /* the slot of its newest complete one */
-	struct key_outdated *v;
-	size_t n;
+/* For each partition.  One with more objects from format 1 is busy, and gets a new snapshot within a day anyway. */
+#define READS_MAX 4
+
+struct partition {
+	struct key_outdated found;
+	uint64_t snapshot; /* the slot of the newest one */
+	unsigned reads;
 };
 
-/* Read "/FOLDER/NUMBER".  Returns the rest of the name; NULL if that is NULL, or has another form. */
-static const char *read_number(const char *name, uint64_t *out)
+static bool has_old_key(struct rows *r, struct partition *p)
 {
-	name = name != NULL && name[0] == '/' ? strchr(name + 1, '/') : NULL;
-	return name != NULL ? archive_numbers(name + 1, &out, 1) : NULL;
+	uint64_t key_id = r->row.key_id;
+
+	if (key_id == KEYRING_UNKNOWN && r->row.bytes > 0 && p->reads++ < READS_MAX) {
+		char *name = mem_fmt("%s/%s", r->a->id, r->row.object);
+		enum repo_result result = repo_key_of(r->a->repo, name, r->row.bytes, &key_id);
+
+		if (result != REPO_OK && result != REPO_ABSENT)
+			r->code = archive_failed(r->a, name, result);
+		key_id = result == REPO_OK ? key_id : KEYRING_UNKNOWN;
+		free(name);
+	}
+	return key_id != repo_key(r->a->repo) && repo_has_key(r->a->repo, key_id);
 }
 
-static void end_partition(struct finding *f)
-{
-	if (f->at.slot > 0 && f->at.slot >= f->snapshot)
-		MEM_PUSH(f->v, f->n, f->at);
-	f->at.slot = f->snapshot = 0;
-}
-
-static int note_object(void *arg, const struct key_scan_object *o)
-{
-	struct finding *f = arg;
-	uint64_t table = 0, group = 0, slot = 0;
-	const char *rest = read_number(read_number(read_number(strchr(o->name, '/'), &table), &group), &slot);
-
-	if (rest == NULL)
-		return 0;
-	if (table != f->at.table || group != f->at.group)
-		end_partition(f);
-	f->at.table = table;
-	f->at.group = group;
-	if (strcmp(rest, "/end") == 0)
-		f->snapshot = slot;
-	if (o->key != repo_key(f->a->repo) && repo_has_key(f->a->repo, o->key))
-		f->at.slot = MAX(f->at.slot, slot);
-	return 0;
-}
-
+/* The loop goes backward, so it meets a partition's newest snapshot first, and its log last. */
 int key_outdated_find(struct archive *a, uint64_t table, struct key_outdated **out, size_t *n)
 {
-	struct finding f = { .a = a };
-	int code = repo_key(a->repo) != KEYRING_NONE ? key_scan_tables(a, table, note_object, &f) : 0;
+	struct rows r = table > 0 ? rows_begin(a, "t/%016" PRIx64 "/", table) : rows_begin(a, "t/");
+	struct partition p = { .reads = 0 };
+	uint64_t v[ARCHIVE_MATCH_MAX]; /* table, group, slot */
 
-	end_partition(&f);
-	*out = f.v;
-	*n = f.n;
-	return code;
+	*out = NULL;
+	*n = 0;
+	while (repo_key(a->repo) != KEYRING_NONE && rows_previous(&r)) {
+		bool is_end = archive_match(r.row.key, "t/#/g/#/snap/#/end", v);
+		bool is_segment = !is_end && archive_match(r.row.key, "t/#/g/#/log/#", v);
+		uint64_t slot;
+
+		if (!is_end && !is_segment && !archive_match(r.row.key, "t/#/g/#/snap/#/%", v))
+			continue;
+		if (v[0] != p.found.table || v[1] != p.found.group)
+			p = (struct partition){ .found = { v[0], v[1] } };
+		slot = is_segment && r.row.head.n > 0 ? attr_number(r.row.head, "Last") : v[2];
+		if (is_end && p.snapshot == 0)
+			p.snapshot = slot;
+		if (is_end || r.row.object == NULL || slot < p.snapshot || slot <= p.found.slot || !has_old_key(&r, &p))
+			continue;
+		*n -= p.found.slot > 0; /* this entry replaces the partition's previous one */
+		p.found.slot = slot;
+		MEM_PUSH(*out, *n, p.found);
+	}
+	return rows_end(&r);
 }

@@ -1,219 +1,187 @@
 #include "keys/key_rewrite.h"
 
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/fault.h"
-#include "base/file.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "crypto/host_keys.h"
-#include "format/object.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "format/predecessor.h"
 #include "home/home.h"
-#include "keys/key_scan.h"
+#include "keys/key_reseal.h"
+#include "keys/key_retire.h"
+#include "legacy/legacy_objects.h"
+#include "legacy/legacy_rewrite.h"
+#include "prune/sweep.h"
 #include "run/control_plane.h"
 #include "timeline/review.h"
+#include "timeline/succession.h"
 
-#define BULK_MS (60 * 86400000ull) /* well before prune deletes the record of a bulk put */
+/* Of one commit.  A run that is killed loses so much work. */
+#define BATCH_ROWS_MAX 256
+#define BATCH_BYTES_MAX ((uint64_t)256 << 20)
+#define SWEEP_BYTES \
+	((uint64_t)4 << 30) /* old objects are deleted at this interval, so that the archive does not double */
 
 struct rewrite {
-	struct archive *a;
-	struct cron *cron;
-	char *note; /* a file that names the object whose old version is to be deleted; NULL: there are no versions */
-	uint64_t objects, bytes, total;
-	bool probed, overwrites; /* overwrites: the storage has no conditional replace */
+	struct erase erase;
+	uint64_t bytes, total, swept_bytes;
+	bool has_plain; /* any object of the archive is not encrypted */
 };
 
-/* --- versioned buckets -------------------------------------------------------------------------------------------- */
+/* --- a folder with a manifest ------------------------------------------------------------------------------------- */
 
-static int purge(struct rewrite *w, const char *name)
+static int sweep_now(struct rewrite *w, struct archive *a)
 {
-	enum repo_result r = repo_purge(w->a->repo, name);
+	int code = sweep_folder(a, &w->erase, SWEEP_NOW, clock_wall_us());
 
-	if (r != REPO_OK)
-		return archive_failed(w->a, name, r);
-	unlink(w->note);
+	row_list_fini(&w->erase.done);
+	w->swept_bytes = w->bytes;
+	return code;
+}
+
+static int rewrite_batch(struct rewrite *w, struct archive *a, struct row_list *batch)
+{
+	int code = cron_must_stop(w->erase.cron) ? DDB_EXIT_INCOMPLETE : key_reseal_rows(a, batch, repo_key(a->repo));
+
+	row_list_fini(batch);
+	cron_meter(w->erase.cron, NULL, w->bytes < w->total ? w->bytes : w->total, w->total);
+	return code == 0 && w->bytes - w->swept_bytes >= SWEEP_BYTES ? sweep_now(w, a) : code;
+}
+
+static int rewrite_rows(struct rewrite *w, struct archive *a)
+{
+	struct rows r = rows_begin(a, "%s", "");
+	struct row_list batch = { .n = 0 };
+	uint64_t batch_begins = w->bytes;
+
+	while (rows_next(&r)) {
+		if (r.row.object == NULL || r.row.key_id == repo_key(a->repo))
+			continue;
+		row_list_put(&batch, &r.row);
+		w->bytes += r.row.bytes;
+		if (batch.n == BATCH_ROWS_MAX || w->bytes - batch_begins >= BATCH_BYTES_MAX) {
+			r.code = rewrite_batch(w, a, &batch);
+			batch_begins = w->bytes;
+		}
+	}
+	if (r.code == 0)
+		r.code = rewrite_batch(w, a, &batch);
+	row_list_fini(&batch);
+	return rows_end(&r);
+}
+
+/* An upload from before the rewrite may have an old key.  The sweep may now delete it, and no commit can enter it. */
+static int renew_manifest(struct archive *a, void *first_serial)
+{
+	folder_set_swept(a, *(const uint64_t *)first_serial);
+	folder_renew(a, FOLDER_NEW_KEY);
 	return 0;
 }
 
-/* A killed run may have replaced an object and left its old version.  No scan shows that. */
-static int purge_noted(struct rewrite *w)
+static int rewrite_manifest(struct rewrite *w, struct archive *a, uint64_t first_serial)
 {
-	struct buf name = { 0 };
-	int code = 0;
+	int code = rewrite_rows(w, a);
 
-	if (file_read(w->note, &name) == 0 && name.n > 0) {
-		buf_u8(&name, 0);
-		code = purge(w, (const char *)name.p);
-	}
-	buf_fini(&name);
-	return code;
+	if (code == 0)
+		code = folder_commit(a, renew_manifest, &first_serial);
+	if (code == 0)
+		code = key_retire_commits(a);
+	return code == 0 ? sweep_now(w, a) : code;
 }
 
-static int report_versions(const struct archive *a)
+/* --- all folders -------------------------------------------------------------------------------------------------- */
+
+static int rewrite_legacy(struct rewrite *w, struct archive *own, struct archive *a)
 {
-	const char *why;
-
-	if (repo_kept(a->repo, &why) == 0)
-		return 0;
-	log_err("the bucket refuses to delete old versions, which stay plain or under their old keys; "
-	        "let a lifecycle rule expire them: %s",
-	        why);
-	return DDB_EXIT_INCOMPLETE;
-}
-
-/* --- objects ------------------------------------------------------------------------------------------------------ */
-
-static int replace(struct rewrite *w, const char *name, struct bytes object)
-{
-	struct repo_tag tag = repo_last_tag(w->a->repo);
+	struct row_list all = { .n = 0 };
 	enum repo_result r;
-
-	if (w->note != NULL && file_replace(w->note, bytes_str(name), FILE_DURABLE) != 0)
-		return DDB_EXIT_IO;
-	r = repo_replace(w->a->repo, name, w->overwrites ? NULL : &tag, object);
-	if (r != REPO_OK && r != REPO_ABSENT && r != REPO_EXISTS) /* those two: another process was faster */
-		return archive_failed(w->a, name, r);
-	fault_hit("rewrite.replaced");
-	return w->note != NULL ? purge(w, name) : 0;
-}
-
-static bool is_old(const struct rewrite *w, const struct key_scan_object *o)
-{
-	return o->key != repo_key(w->a->repo) && repo_has_key(w->a->repo, o->key);
-}
-
-/* A new checksum must not hide damage, so a damaged object stays as it is. */
-static int rewrite_object(void *arg, const struct key_scan_object *o)
-{
-	struct rewrite *w = arg;
-	struct buf object = { 0 };
-	enum repo_result r;
-	int code = 0;
-
-	if (!is_old(w, o))
-		return 0;
-	r = repo_get(w->a->repo, o->name, &object);
-	if (r == REPO_OK && object_is_whole(buf_view(&object)))
-		code = replace(w, o->name, buf_view(&object));
-	else if (r == REPO_OK || r == REPO_DAMAGED)
-		log_err("%s is damaged, and stays as it is; see `ddb-archive verify`", o->name);
-	else if (r != REPO_ABSENT)
-		code = archive_failed(w->a, o->name, r);
-	w->objects++;
-	w->bytes += o->bytes;
-	cron_meter(w->cron, NULL, w->bytes, w->total);
-	buf_fini(&object);
-	return code;
-}
-
-static bool is_unable(enum repo_result probed)
-{
-	return probed == REPO_FAILED || probed == REPO_EXISTS || probed == REPO_ABSENT;
-}
-
-static int prepare(struct rewrite *w)
-{
-	bool versioned;
-	enum repo_result r = repo_probe_replace(w->a->repo, &versioned);
-
-	if (is_unable(r)) {
-		log_err("nothing is rewritten, because this repository cannot replace an object safely: %s; "
-		        "ddb-archive(8), ENCRYPTION, says what to do instead",
-		        repo_why(w->a->repo));
-		return DDB_EXIT_USAGE;
-	}
-	if (r != REPO_OK)
-		return archive_failed(w->a, "probe", r);
-	w->note = versioned ? archive_state_path(w->a, "key-rewrite") : NULL;
-	return versioned ? purge_noted(w) : 0;
-}
-
-static int rewrite_all(struct rewrite *w, const struct key_tally *before)
-{
+	bool purges;
 	int code;
 
-	if (key_tally_has(before, KEYRING_NONE) && !home_has(w->a->home, HOST_KEYS_FILE) &&
-	    !control_plane_allows_encryption(w->a)) {
+	if (w->has_plain && !home_has(own->home, HOST_KEYS_FILE) && !control_plane_allows_encryption(own)) {
 		log_err("nothing is rewritten: plain objects need a running cluster at format level %u, because an "
 		        "earlier version would find their snapshots damaged; run `ddb up` and `ddb upgrade finish`",
 		        FORMAT_LEVEL_ENCRYPTION);
 		return DDB_EXIT_USAGE;
 	}
-	for (size_t i = 0; i < before->n; i++)
-		w->total += before->v[i].key != repo_key(w->a->repo) ? before->v[i].bytes : 0;
-	code = prepare(w);
-	if (code == 0) /* a rival lacks the new key */
-		code = review_await_erasure(w->a, w->cron);
-	return code == 0 ? key_scan_run(w->a, w->cron, KEY_SCAN_OURS_ONLY, rewrite_object, w) : code;
+	purges = repo_probe_versions(a->repo);
+	r = legacy_objects_list(a, "", "", &all);
+	code = r == REPO_OK ? 0 : archive_failed(a, a->id, r);
+	for (size_t i = 0; i < all.n && code == 0; i++) {
+		code = cron_must_stop(w->erase.cron) ? DDB_EXIT_INCOMPLETE
+		                                     : legacy_rewrite_object(a, row_list_at(&all, i).key, purges);
+		cron_meter(w->erase.cron, "objects", i + 1, all.n);
+	}
+	row_list_fini(&all);
+	return code;
+}
+
+/* The first commit converts a folder of format 1, if the cluster's level allows that. */
+static int rewrite_folder(struct rewrite *w, struct archive *own, struct archive *a)
+{
+	struct folder_info info;
+	int code = folder_commit(a, NULL, NULL);
+
+	if (code == 0)
+		code = folder_info(a, &info);
+	if (code == 0)
+		code = legacy_rewrite_marks(a);
+	if (code == 0 && info.is_legacy)
+		return rewrite_legacy(w, own, a);
+	return code == 0 && w->total > 0 ? rewrite_manifest(w, a, info.head.serial) : code;
+}
+
+static int rewrite_predecessors(struct rewrite *w, struct archive *a)
+{
+	struct predecessor_walk walk = predecessor_walk_begin(a);
+
+	while (predecessor_walk_next(&walk)) {
+		enum succession_state state;
+
+		walk.code = succession_state(a, walk.view.id, &state);
+		if (walk.code == 0 && state == SUCCESSION_INHERITED)
+			log_warn("the objects of cluster %s keep their keys until `ddb-archive take-over --cluster %s`",
+			         walk.view.id, walk.view.id);
+		else if (walk.code == 0 && state == SUCCESSION_TAKEN)
+			walk.code = rewrite_folder(w, a, &walk.view);
+	}
+	return predecessor_walk_end(&walk);
+}
+
+static int report_undeleted(const struct rewrite *w, const struct archive *a)
+{
+	const char *why;
+
+	if (w->erase.rejection[0] != '\0')
+		log_err("the old objects cannot be deleted (%s); run this again with a key that may delete",
+		        w->erase.rejection);
+	else if (repo_kept(a->repo, &why) > 0)
+		log_err("the bucket refuses to delete old versions, which stay plain or under their old keys; "
+		        "let a lifecycle rule expire them: %s",
+		        why);
+	else
+		return 0;
+	return DDB_EXIT_INCOMPLETE;
 }
 
 int key_rewrite_run(struct archive *a, struct cron *cron, struct key_usage *after)
 {
-	struct rewrite w = { .a = a, .cron = cron };
+	struct rewrite w = { .erase = { cron, .left = UINT64_MAX } };
 	int code = key_usage_count(a, cron, after);
 
+	w.has_plain = key_tally_has(&after->tally, KEYRING_NONE);
+	for (size_t i = 0; i < after->tally.n; i++)
+		w.total += after->tally.v[i].key != after->key ? after->tally.v[i].bytes : 0;
+	if (code == 0) /* a rival lacks the new key */
+		code = review_await_erasure(a, cron);
 	if (code == 0)
-		code = rewrite_all(&w, &after->tally);
+		code = rewrite_folder(&w, a, a);
+	if (code == 0)
+		code = rewrite_predecessors(&w, a);
 	if (code == 0) {
 		key_usage_fini(after);
 		code = key_usage_count(a, cron, after);
 	}
-	free(w.note);
-	return code == 0 ? report_versions(a) : code;
-}
-
-/* --- small objects ------------------------------------------------------------------------------------------------ */
-
-/*
- * Of these kinds either nothing is deleted, or only the newest object counts, or the next prune or round deletes an
- * object again.  But a record of a backup or a bulk put that came back would start its job anew.
- */
-static bool may_come_back(const char *name)
-{
-	static const char *const kinds[] = { "access", "ahead",       "chains", "export", "fenced", "gap",
-		                             "hidden", "import",      "intent", "loss",   "mark",   "origin",
-		                             "owner",  "predecessor", "rival",  "reach",  "serial", "t" };
-	const char *begin = strchr(name, '/') + 1;
-	struct bytes kind = { (const uint8_t *)begin, strcspn(begin, "/") };
-
-	if (bytes_among(kind, kinds, ARRAY_LEN(kinds)))
-		return true;
-	return bytes_is(kind, "bulk") && begin[kind.n] == '/' &&
-	       strtoull(begin + kind.n + 1, NULL, 10) + BULK_MS > clock_wall_us() / 1000;
-}
-
-static int rewrite_small_object(void *arg, const struct key_scan_object *o)
-{
-	struct rewrite *w = arg;
-
-	if (!is_old(w, o) || !may_come_back(o->name))
-		return 0;
-	if (!w->probed) {
-		enum repo_result r = repo_probe_replace(w->a->repo, &(bool){ false });
-
-		if (r != REPO_OK && !is_unable(r))
-			return archive_failed(w->a, "probe", r);
-		w->overwrites = is_unable(r);
-		w->probed = true;
-	}
-	return rewrite_object(w, o);
-}
-
-/* A probe that fails does not tell whether a bucket has versions, so every bucket is taken to have them. */
-int key_rewrite_small(struct archive *a, struct cron *cron)
-{
-	struct rewrite w = { .a = a, .cron = cron, .note = a->dir == NULL ? archive_state_path(a, "key-prune") : NULL };
-	struct key_usage u;
-	bool none = key_usage_load(a, &u) && key_usage_is_settled(&u) && !key_usage_has_old(&u);
-	int code = w.note != NULL ? purge_noted(&w) : 0;
-
-	if (code == 0 && !none && repo_key(a->repo) != KEYRING_NONE)
-		code = key_scan_run(a, cron, KEY_SCAN_OURS_ONLY | KEY_SCAN_SMALL, rewrite_small_object, &w);
-	key_usage_fini(&u);
-	free(w.note);
-	return code;
+	return code == 0 ? report_undeleted(&w, a) : code;
 }

@@ -1,162 +1,204 @@
 #include "keys/key_scan.h"
 
-#include <libdeflate.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/exit.h"
 #include "base/file.h"
-#include "base/hash.h"
-#include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
+#include "folder/commit.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "folder/upload.h"
+#include "format/object.h"
 #include "format/predecessor.h"
-#include "timeline/succession.h"
+#include "legacy/legacy_heartbeat.h"
+#include "legacy/legacy_objects.h"
+#include "prune/sweep.h"
 
-/* The cache is a sorted array of entries, and their CRC-32.  An entry is a hash of name and tag, and a key's id. */
-enum { HASH_BYTES = 8, ENTRY_BYTES = HASH_BYTES + 8, SUM_BYTES = 4 };
-
-#define ENTRIES_BYTES_MAX ((size_t)256 << 20) /* further objects are read at each scan */
+#define CACHE_BYTES_MAX (OBJECT_DATA_BYTES_MAX / 8 * 7) /* further objects are read at each scan */
 
 struct scan {
-	struct archive *a;
-	struct cron *cron; /* or NULL */
-	unsigned flags;
-	int (*each)(void *arg, const struct key_scan_object *o);
-	void *arg;
-	struct buf known, seen; /* entries */
+	struct cron *cron;
+	struct key_tally *tally;
+	struct row_list cached, found; /* the old cache and the new one.  Keys are whole names, and `sum` is the tag */
+	uint64_t objects;
 	int code;
+
+	/* Of the folder that is being listed. */
+	struct archive *a;
+	struct row_list known; /* by the names of the objects: what the manifest says of them */
+	struct row_list commits;
 };
 
-/* --- the cache ---------------------------------------------------------------------------------------------------- */
+/* --- objects that have to be read --------------------------------------------------------------------------------- */
 
-static int by_hash(const void *a, const void *b)
+static void load_cache(const char *path, struct row_list *out)
 {
-	return memcmp(a, b, HASH_BYTES);
-}
+	struct buf raw = { 0 }, data = { 0 };
+	struct bytes head;
 
-static void load_cache(const char *path, struct buf *entries)
-{
-	bool ok = file_read(path, entries) == 0 && entries->n % ENTRY_BYTES == SUM_BYTES;
-	size_t n = ok ? entries->n - SUM_BYTES : 0;
-
-	entries->n = ok && load_u32(entries->p + n) == libdeflate_crc32(0, entries->p, n) ? n : 0;
+	if (file_read(path, &raw) == 0 && object_open(buf_view(&raw), &head, &data))
+		row_list_decode(buf_view(&data), out);
+	buf_fini(&raw);
+	buf_fini(&data);
 }
 
 /* A failure is logged, and only costs the next scan time. */
-static void save_cache(const char *path, struct buf *entries)
+static void save_cache(const char *path, const struct row_list *found)
 {
-	qsort(entries->p, entries->n / ENTRY_BYTES, ENTRY_BYTES, by_hash);
-	buf_u32(entries, libdeflate_crc32(0, entries->p, entries->n));
-	file_replace(path, buf_view(entries), 0);
+	struct buf raw = { 0 }, data = { 0 };
+
+	row_list_encode(found, &data);
+	object_wrap(OBJECT_ZSTD, ITEM_EMPTY, buf_view(&data), &raw);
+	file_replace(path, buf_view(&raw), 0);
+	buf_fini(&raw);
+	buf_fini(&data);
 }
 
-static void hash_object(const char *name, const struct repo_tag *tag, uint8_t out[HASH_SHA256_BYTES])
+/* Returns KEYRING_UNKNOWN if the object has been deleted since it was listed, or if s->code is set. */
+static uint64_t read_key(struct scan *s, struct manifest_row listed)
 {
-	struct hash_sha256 h;
-
-	hash_sha256_init(&h);
-	hash_sha256_add(&h, (struct bytes){ (const uint8_t *)name, strlen(name) + 1 });
-	hash_sha256_add(&h, bytes_str(tag->text));
-	hash_sha256_end(&h, out);
-}
-
-/* For the object that is being listed. */
-static enum repo_result find_key(struct scan *s, struct key_scan_object *o)
-{
-	struct repo_tag tag = repo_last_tag(s->a->repo);
-	uint8_t hash[HASH_SHA256_BYTES];
-	const uint8_t *entry = NULL;
+	struct manifest_row cached;
 	enum repo_result r = REPO_OK;
 
-	hash_object(o->name, &tag, hash);
-	if (s->known.n > 0)
-		entry = bsearch(hash, s->known.p, s->known.n / ENTRY_BYTES, ENTRY_BYTES, by_hash);
-	if (entry != NULL)
-		o->key = load_u64(entry + HASH_BYTES);
+	if (row_list_find(&s->cached, listed.key, &cached) && cached.sum == listed.sum)
+		listed.key_id = cached.key_id;
 	else
-		r = repo_key_of(s->a->repo, o->name, o->bytes, &o->key);
-	if (r == REPO_OK && tag.text[0] != '\0' && s->seen.n < ENTRIES_BYTES_MAX) {
-		buf_put(&s->seen, hash, HASH_BYTES);
-		buf_u64(&s->seen, o->key);
-	}
-	return r;
+		r = repo_key_of(s->a->repo, listed.key, listed.bytes, &listed.key_id);
+	if (r != REPO_OK && r != REPO_ABSENT)
+		s->code = archive_failed(s->a, listed.key, r);
+	if (r == REPO_OK && listed.sum != 0 && s->found.bytes < CACHE_BYTES_MAX)
+		row_list_put(&s->found, &listed);
+	return r == REPO_OK ? listed.key_id : KEYRING_UNKNOWN;
 }
 
-/* --- scanning ----------------------------------------------------------------------------------------------------- */
+static void add_bytes(struct scan *s, uint64_t key_id, uint64_t bytes)
+{
+	if (key_id != KEYRING_UNKNOWN)
+		key_tally_add(s->tally, key_id, bytes);
+}
 
-static bool on_object(void *arg, const char *name, uint64_t bytes)
+/*
+ * A folder has hundreds of commits, but they rarely change their key.  So if the first and the last of a range have the
+ * same key, all between them are taken to have it.  Otherwise the range is halved.
+ */
+static void add_commits(struct scan *s, size_t first, size_t end)
+{
+	uint64_t key_id = read_key(s, row_list_at(&s->commits, first));
+
+	if (end - first == 1 ||
+	    (key_id != KEYRING_UNKNOWN && key_id == read_key(s, row_list_at(&s->commits, end - 1)))) {
+		for (size_t i = first; i < end; i++)
+			add_bytes(s, key_id, row_list_at(&s->commits, i).bytes);
+		return;
+	}
+	if (s->code == 0)
+		add_commits(s, first, (first + end) / 2);
+	if (s->code == 0)
+		add_commits(s, (first + end) / 2, end);
+}
+
+/* --- a folder ----------------------------------------------------------------------------------------------------- */
+
+/*
+ * The object of a row counts even if the listing lacks it, because it needs its key when it is put back.  So it is added
+ * here, and has no bytes left for the listing.  An expired object counts only while it is listed.
+ */
+static int add_rows(struct scan *s)
+{
+	struct rows r = rows_begin(s->a, "%s", "");
+
+	rows_prefetch(&r);
+	while (rows_next(&r)) {
+		struct manifest_row known = { r.row.object, .object = r.row.object, .key_id = r.row.key_id };
+
+		if (r.row.object != NULL) {
+			add_bytes(s, r.row.key_id, r.row.bytes);
+		} else if (bytes_starts(bytes_str(r.row.key), BYTES_LIT(SWEEP_EXPIRED_DIR)) &&
+		           attr_has(r.row.head, "Key")) {
+			known.key = known.object = r.row.key + strlen(SWEEP_EXPIRED_DIR);
+			known.key_id = attr_number(r.row.head, "Key");
+			known.bytes = attr_number(r.row.head, "Bytes");
+		}
+		if (known.key != NULL && known.key_id != KEYRING_UNKNOWN && row_list_is_key(bytes_str(known.key)))
+			row_list_put(&s->known, &known);
+	}
+	return rows_end(&r);
+}
+
+/* The mark of a conversion stays for ever, but says all by its name, so it keeps no key in use. */
+static bool is_counted(const char *name)
+{
+	uint64_t serial;
+
+	if (archive_match(name, "owner/#", &serial))
+		return serial != LEGACY_HEARTBEAT_CONVERTED;
+	return upload_parse(name, &serial) || legacy_objects_kind(name) != LEGACY_FOREIGN;
+}
+
+static bool add_listed(void *arg, const char *whole_name, uint64_t bytes)
 {
 	struct scan *s = arg;
-	struct key_scan_object o = { .name = name, .bytes = bytes };
-	bool wanted = bytes > 0 && !((s->flags & KEY_SCAN_SMALL) != 0 && strstr(name, "/g/") != NULL);
-	enum repo_result r = wanted ? find_key(s, &o) : REPO_ABSENT;
+	const char *name = whole_name + strlen(s->a->id) + 1;
+	struct manifest_row listed = { whole_name, .object = name, .bytes = bytes, .sum = repo_last_tag(s->a->repo) },
+			    known;
 
-	if (r == REPO_OK)
-		s->code = s->each(s->arg, &o);
-	else if (r != REPO_ABSENT) /* absent: it was deleted meanwhile */
-		s->code = archive_failed(s->a, name, r);
-	if (s->code == 0 && s->cron != NULL && cron_must_stop(s->cron))
+	if (bytes == 0 || !row_list_is_key(bytes_str(whole_name)))
+		return true;
+	if (row_list_find(&s->known, name, &known))
+		add_bytes(s, known.key_id, known.bytes);
+	else if (commit_parse(name, &(uint64_t){ 0 }))
+		row_list_put(&s->commits, &listed);
+	else if (is_counted(name))
+		add_bytes(s, read_key(s, listed), bytes);
+	cron_progress(s->cron, "key: %" PRIu64 " objects are counted", ++s->objects);
+	if (s->code == 0 && cron_must_stop(s->cron))
 		s->code = DDB_EXIT_INCOMPLETE;
 	return s->code == 0;
 }
 
-static int scan_folder(struct scan *s, const char *folder)
+/* *has_rows is false if the key of the manifest is missing.  All objects are then read. */
+static int scan_folder(struct scan *s, struct archive *a, bool *has_rows)
 {
-	int code = archive_list(s->a, on_object, s, "%s/", folder);
+	enum repo_result r = folder_try_refresh(a);
+	struct folder_info info;
+	int code = r == REPO_OK || r == REPO_NO_KEY ? 0 : archive_failed(a, a->id, r);
 
+	s->a = a;
+	*has_rows = r == REPO_OK;
+	if (*has_rows && (code = folder_info(a, &info)) == 0 && !info.is_legacy)
+		code = add_rows(s);
+	if (code == 0)
+		code = archive_list(a, add_listed, s, "%s/", a->id);
+	if (code == 0 && s->code == 0 && s->commits.n > 0)
+		add_commits(s, 0, s->commits.n);
+	row_list_fini(&s->known);
+	row_list_fini(&s->commits);
 	return code != 0 ? code : s->code;
 }
 
-static int scan_predecessors(struct scan *s, bool ours_only)
+int key_scan_run(struct archive *a, struct cron *cron, struct key_tally *out)
 {
-	struct predecessor_walk w = predecessor_walk_begin(s->a);
-
-	while (predecessor_walk_next(&w)) {
-		enum succession_state state = SUCCESSION_TAKEN;
-
-		if (ours_only)
-			w.code = succession_state(s->a, w.view.id, &state);
-		if (state == SUCCESSION_INHERITED)
-			log_warn("the objects of cluster %s keep their keys until `ddb-archive take-over --cluster %s`",
-			         w.view.id, w.view.id);
-		else if (w.code == 0)
-			w.code = scan_folder(s, w.view.id);
-	}
-	return predecessor_walk_end(&w);
-}
-
-/* folder NULL: the cluster's, and those of its predecessors. */
-static int scan_with_cache(struct scan *s, const char *folder)
-{
-	char *path = archive_state_path(s->a, "key-cache");
+	struct scan s = { .cron = cron, .tally = out };
+	char *path = archive_state_path(a, "key-cache");
+	bool has_rows;
 	int code;
 
-	s->known.max = s->seen.max = ENTRIES_BYTES_MAX + ENTRY_BYTES;
-	load_cache(path, &s->known);
-	code = scan_folder(s, folder != NULL ? folder : s->a->id);
-	if (code == 0 && folder == NULL)
-		code = scan_predecessors(s, (s->flags & KEY_SCAN_OURS_ONLY) != 0);
-	/* An interrupted scan keeps its progress, unless the cache knows more. */
-	if ((s->flags & KEY_SCAN_REMEMBER) != 0 && s->seen.n > (code == 0 ? 0 : s->known.n))
-		save_cache(path, &s->seen);
-	buf_fini(&s->known);
-	buf_fini(&s->seen);
+	load_cache(path, &s.cached);
+	code = scan_folder(&s, a, &has_rows);
+	if (code == 0 && has_rows) {
+		struct predecessor_walk w = predecessor_walk_begin(a);
+
+		while (predecessor_walk_next(&w))
+			w.code = scan_folder(&s, &w.view, &has_rows);
+		code = predecessor_walk_end(&w);
+	}
+	if (s.found.n > (code == 0 ? 0 : s.cached.n)) /* an interrupted scan keeps its progress */
+		save_cache(path, &s.found);
+	row_list_fini(&s.cached);
+	row_list_fini(&s.found);
 	free(path);
-	return code;
-}
-
-int key_scan_run(struct archive *a, struct cron *cron, unsigned flags,
-                 int (*each)(void *arg, const struct key_scan_object *o), void *arg)
-{
-	return scan_with_cache(&(struct scan){ .a = a, .cron = cron, .flags = flags, .each = each, .arg = arg }, NULL);
-}
-
-int key_scan_tables(struct archive *a, uint64_t table, int (*each)(void *arg, const struct key_scan_object *o),
-                    void *arg)
-{
-	char *folder = table > 0 ? archive_table(a, table) : mem_fmt("%s/t", a->id);
-	int code = scan_with_cache(&(struct scan){ .a = a, .each = each, .arg = arg }, folder);
-
-	free(folder);
 	return code;
 }

@@ -8,11 +8,11 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "data/attr.h"
+#include "folder/last_commit.h"
 #include "format/object.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
 #include "keys/key_scan.h"
-#include "folder/last_commit.h"
 
 #define KEYS_MAX 10000 /* in a file; damaged objects may name any */
 
@@ -122,21 +122,6 @@ static int save(const struct archive *a, const struct key_usage *u)
 
 /* --- counting ----------------------------------------------------------------------------------------------------- */
 
-struct counting {
-	struct cron *cron;
-	struct key_tally *tally;
-	uint64_t objects;
-};
-
-static int add_object(void *arg, const struct key_scan_object *o)
-{
-	struct counting *c = arg;
-
-	key_tally_add(c->tally, o->key, o->bytes);
-	cron_progress(c->cron, "key: %" PRIu64 " objects are counted", ++c->objects);
-	return 0;
-}
-
 static int count(struct archive *a, struct cron *cron, struct key_usage *out)
 {
 	enum repo_result r = repo_reload_keys(a->repo);
@@ -149,8 +134,7 @@ static int count(struct archive *a, struct cron *cron, struct key_usage *out)
 	out->key = repo_key(a->repo);
 	out->changed_ns = repo_keys_changed_ns(a->repo);
 	all_stay = !key_usage_is_settled(out) || key_usage_is_in_doubt(a);
-	code = key_scan_run(a, cron, KEY_SCAN_REMEMBER, add_object,
-	                    &(struct counting){ .cron = cron, .tally = &out->tally });
+	code = key_scan_run(a, cron, &out->tally);
 	all_stay = all_stay || (code == 0 && key_usage_is_in_doubt(a)); /* the archive may have vanished meanwhile */
 	for (size_t i = 0; all_stay && repo_key_at(a->repo, i) != KEYRING_NONE; i++)
 		key_tally_add(&out->tally, repo_key_at(a->repo, i), 0);

@@ -70,7 +70,7 @@ void legacy_objects_add(struct archive *a, const char *whole_name, uint64_t byte
 	if (kind == LEGACY_NAME)
 		row.head = ITEM_EMPTY;
 	if (kind == LEGACY_HEAD || kind == LEGACY_MARKER_HEAD) /* for the cache; legacy_objects_read_heads clears it */
-		row.sum = bytes_fnv(BYTES_FNV, bytes_str(repo_last_tag(a->repo).text));
+		row.sum = repo_last_tag(a->repo) | 1;
 	if (kind != LEGACY_FOREIGN)
 		row_list_put(out, &row);
 }

@@ -15,6 +15,7 @@
 #include "folder/tables.h"
 #include "format/backup.h"
 #include "format/object.h"
+#include "keys/key_retire.h"
 #include "prune/prune_apply.h"
 #include "prune/prune_plan.h"
 #include "prune/steady_file.h"
@@ -102,30 +103,10 @@ static int prune_folder(struct prune *p, struct archive *a)
 	return code == 0 ? prune_apply(p, a) : code;
 }
 
-/* --- the key of the manifest -------------------------------------------------------------------------------------- */
-
-/*
- * A recovery kit without the current key cannot read a manifest that has it.  That hides nothing from the kit if every
- * object needs the current key anyway.  A backup of an empty table needs no object, so its date has to decide.
- */
-static int renew_key(struct archive *a, void *arg)
+static int retire_keys(struct prune *p, struct archive *a)
 {
-	uint64_t key_id = repo_key(a->repo);
-	struct rows r = rows_begin(a, "%s", "");
-	struct folder_info info;
-	bool may;
-
-	(void)arg;
-	r.code = folder_info(a, &info);
-	may = !info.is_legacy && info.key_id != key_id && key_id != KEYRING_NONE;
-	while (may && rows_next(&r))
-		if (r.row.object != NULL)
-			may = r.row.key_id == key_id;
-		else if (archive_match(r.row.key, BACKUP_KIND "/*/" RECORDS_ASKED, NULL))
-			may = attr_number(r.row.head, "Created") > repo_keys_changed_ns(a->repo) / 1000000;
-	if (may && r.code == 0)
-		folder_renew(a, FOLDER_NEW_KEY);
-	return rows_end(&r);
+	(void)p;
+	return key_retire_run(a);
 }
 
 /* --- the size limit ----------------------------------------------------------------------------------------------- */
@@ -222,7 +203,7 @@ static int prune_all(struct pass *r)
 	if (code == 0 && !o->dry_run && o->max_bytes > 0)
 		code = shrink(r, o->max_bytes);
 	if (code == 0 && !o->dry_run && r->p.names == 0)
-		code = folder_commit(r->own, renew_key, NULL);
+		code = each_folder(r, retire_keys);
 	return code;
 }
 

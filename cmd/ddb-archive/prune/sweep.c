@@ -13,8 +13,8 @@
 #include "folder/upload.h"
 #include "legacy/legacy_heartbeat.h"
 #include "legacy/legacy_objects.h"
+#include "repo/encrypt.h"
 
-#define EXPIRED_DIR "expired/"
 #define STATE_KEY "state/sweep"
 #define LIST_PAGE 1000
 
@@ -63,10 +63,12 @@ int sweep_expire(struct archive *a, const struct manifest_row *row, uint64_t now
 	item_build_item(&head);
 	attr_put_u64(&head, "Time", now);
 	attr_put_u64(&head, "Bytes", row->bytes);
+	if (row->key_id != KEYRING_UNKNOWN)
+		attr_put_u64(&head, "Key", row->key_id);
 	attr_put_bool(&head, "Merged", is_merged);
 	item_build_close(&head);
 	if (row->object != NULL)
-		code = rows_put_head(a, item_build_view(&head), EXPIRED_DIR "%s", row->object);
+		code = rows_put_head(a, item_build_view(&head), SWEEP_EXPIRED_DIR "%s", row->object);
 	item_build_fini(&head);
 	return code == 0 ? rows_delete(a, "%s", row->key) : code;
 }
@@ -102,7 +104,7 @@ static int read_named(struct sweep *s)
 
 static int read_expired(struct sweep *s)
 {
-	struct rows r = rows_begin(s->a, EXPIRED_DIR);
+	struct rows r = rows_begin(s->a, SWEEP_EXPIRED_DIR);
 
 	while (rows_next(&r)) {
 		struct manifest_row object = { rows_rest(&r), r.row.head, .object = rows_rest(&r),
@@ -167,14 +169,14 @@ static uint64_t serial_at(const struct sweep *s, size_t i) /* the newest is firs
 	return serial;
 }
 
-/* *out is empty if the commit cannot be read, for whatever reason. */
+/* *out is empty if the commit cannot be read, for whatever reason, or has a key that the manifest has given up. */
 static bool read_commit(const struct sweep *s, uint64_t serial, struct manifest *out)
 {
 	struct buf stored = { 0 };
 	bool ok;
 
 	*out = (struct manifest){ .pages = 0 };
-	ok = commit_get(s->a, serial, &stored) == REPO_OK &&
+	ok = commit_get(s->a, serial, &stored) == REPO_OK && encrypt_id_of(buf_view(&stored)) == s->info.key_id &&
 	     commit_open(s->a, serial, buf_view(&stored), out) == REPO_OK;
 	buf_fini(&stored);
 	return ok;
@@ -241,7 +243,7 @@ static void choose_commits(struct sweep *s)
 
 static int forget_expired(struct archive *a, const struct sweep *s)
 {
-	struct rows r = rows_begin(a, EXPIRED_DIR);
+	struct rows r = rows_begin(a, SWEEP_EXPIRED_DIR);
 
 	while (rows_next(&r))
 		if (row_list_find(&s->erase->done, rows_rest(&r), NULL) ||

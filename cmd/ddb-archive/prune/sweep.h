@@ -7,6 +7,8 @@
 
 #include "prune/erase.h"
 
+#define SWEEP_EXPIRED_DIR "expired/" /* the notes of sweep_expire; the name of the object follows */
+
 enum sweep_mode {
 	SWEEP_ROUTINE, /* the agent's: expired objects stay for an hour */
 	SWEEP_NOW,     /* an operator's, or that of cron */

@@ -256,10 +256,10 @@ static enum repo_result decryption_result(struct repo *r, const char *name, enum
 	case ENCRYPT_NO_KEY:
 		return repo_fail(r, REPO_NO_KEY,
 		                 "%s is encrypted with the key " KEYRING_ID
-		                 ", %s; `ddb kit load` adds the keys of a recovery kit",
+		                 "%s; `ddb kit load` adds the keys of a recovery kit",
 		                 name, encrypt_id_of(raw),
-		                 r->keys.encryption != NULL ? "which the key file does not have"
-		                                            : "and there is no key file");
+		                 r->keys.encryption != NULL ? ", which the key file does not have"
+		                                            : ": the archive is encrypted, and there is no key file");
 	case ENCRYPT_DAMAGED:
 		return repo_fail(r, REPO_DAMAGED, "%s is damaged, or belongs under another name", name);
 	default:
@@ -349,7 +349,7 @@ uint64_t repo_stored_bytes(const struct repo *r, uint64_t n)
 	return n + (r->keys.encryption != NULL ? ENCRYPT_BYTES : 0);
 }
 
-struct repo_tag repo_last_tag(const struct repo *r)
+uint64_t repo_last_tag(const struct repo *r)
 {
 	return r->tag;
 }
@@ -376,6 +376,16 @@ static enum repo_result check_unencrypted(struct repo *r)
 	                             "`ddb-archive key --add FILE`, "
 	                             "or make a new one with `ddb-archive key`")
 	                 : result;
+}
+
+void repo_assume_plain(struct repo *r)
+{
+	struct repo_finding *f = &r->shared->unencrypted;
+
+	pthread_mutex_lock(&f->asking);
+	f->result = REPO_OK;
+	f->until_ms = FOR_GOOD_MS;
+	pthread_mutex_unlock(&f->asking);
 }
 
 /* Before each unencrypted write.  The repository is asked only until it has once shown no key. */
@@ -479,24 +489,6 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 	if (result == REPO_OK)
 		result = store(r, name, buf_view(&stored), REPO_IF_ABSENT);
 	buf_fini(&stored);
-	return result;
-}
-
-enum repo_result repo_replace(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
-{
-	enum repo_result result = allow_change(r, name);
-	struct buf encrypted = { 0 };
-
-	assert(r->keys.encryption != NULL);
-	if (result != REPO_OK)
-		return result;
-	if (tag != NULL && tag->text[0] == '\0')
-		return repo_fail(r, REPO_FAILED, "%s: the server tells no ETag", name);
-	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
-		return too_large(r, name, data);
-	encrypt_object(r->keys.encryption, repo_key(r), name, data, &encrypted);
-	result = r->kind->replace(r, name, tag != NULL ? tag : &(struct repo_tag){ "" }, buf_view(&encrypted));
-	buf_fini(&encrypted);
 	return result;
 }
 

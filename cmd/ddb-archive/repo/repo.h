@@ -5,7 +5,7 @@
  *	if (repo_put(r, "t/7/log/2.wz", data) != REPO_OK)
  *		log_err("%s", repo_why(r));
  *
- * Objects are immutable, except that repo_replace encrypts one anew.
+ * Objects are immutable, except that a put with REPO_OVERWRITE replaces one.
  * A put is atomic and durable: after a power cut the object exists completely or not at all.
  * Names are UTF-8 without control characters.  Each component between slashes has 1 to REPO_PART_BYTES_MAX bytes, is
  * not "_tmp", and does not begin with a dot, as .DS_Store and the temporary files of rsync do.  Foreign objects with
@@ -27,7 +27,6 @@
 #define REPO_OBJECT_BYTES_MAX ((size_t)64 << 20)
 #define REPO_NAME_BYTES_MAX 1024
 #define REPO_PART_BYTES_MAX 255
-#define REPO_TAG_BYTES_MAX 128
 #define REPO_FENCE_MS 1000 /* for so long a writer relies on having found no fence */
 
 enum repo_result {
@@ -48,6 +47,7 @@ enum repo_result {
 enum repo_put_mode {
 	REPO_IF_ABSENT, /* of several writers with different contents, one succeeds and the others get REPO_EXISTS */
 	REPO_UNIQUE,    /* nobody else uses this name, so the put needs no condition and no lock */
+	REPO_OVERWRITE, /* replace the object atomically, or bring it back if it has just been deleted */
 };
 
 struct repo;
@@ -136,24 +136,16 @@ bool repo_has_key(const struct repo *r, uint64_t key); /* true for KEYRING_NONE 
 uint64_t repo_keys_changed_ns(const struct repo *r);   /* the mtime of the file that was read; 0: none */
 /* Has anybody called repo_announce_key?  Another cluster's call counts only for a new one, without objects. */
 enum repo_result repo_is_announced(struct repo *r, bool *is);
+/* The caller has seen that the archive is not encrypted, so a plain put need not look for an announcement. */
+void repo_assume_plain(struct repo *r);
 /* The id of an object's key, or KEYRING_NONE.  This needs no key.  bytes: its size as listed, and not 0. */
 enum repo_result repo_key_of(struct repo *r, const char *name, uint64_t bytes, uint64_t *key);
 
-/* An object has another tag whenever it has other stored bytes, as with HTTP's ETag.  "": the storage tells none. */
-struct repo_tag {
-	char text[REPO_TAG_BYTES_MAX];
-};
-
-/* Of the object that repo_get has just read, or with which repo_list calls `each`. */
-struct repo_tag repo_last_tag(const struct repo *r);
 /*
- * Store an object anew under the current key, atomically and durably.  data: what repo_get has read with this tag.
- * Nothing changes if it has been deleted or replaced since: REPO_ABSENT or REPO_EXISTS.  Call repo_probe_replace first.
- * With a NULL tag the object is stored in any case, which every storage can do.
+ * A hash of the ETag of the object with which a listing calls `each`, or of its inode and time.  It changes when the
+ * object is replaced.  0: the storage has no ETags.
  */
-enum repo_result repo_replace(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data);
-/* Test that the storage follows these rules, as repo_probe does.  *versioned: it keeps what is replaced. */
-enum repo_result repo_probe_replace(struct repo *r, bool *versioned);
+uint64_t repo_last_tag(const struct repo *r);
 
 /*
  * In a versioned bucket repo_delete also deletes the object's versions.  If the bucket refuses that, the delete still
@@ -208,6 +200,8 @@ enum repo_probe_depth {
  * for the operator if deletions free no space or server-side encryption is ignored, or NULL.
  */
 enum repo_result repo_probe(struct repo *r, enum repo_probe_depth depth, const char **note);
+
+bool repo_probe_versions(struct repo *r); /* does the storage keep what is replaced?  True if that is unknown */
 
 /* Append lines for people: the location, the credentials in use, and the clock skew seen in the last response. */
 void repo_describe(struct repo *r, struct buf *out);

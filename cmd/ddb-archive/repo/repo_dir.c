@@ -4,7 +4,6 @@
  * A put writes a file in _tmp and syncs it.  It then links the file to its name, which fails if the name exists, and
  * syncs the parent directories.  The writer holds a flock on the file meanwhile.  So an unlocked file in _tmp was left
  * by a killed put, and the first put of another process removes it.  No object's name has a component "_tmp".
- * A replacement swaps such a file with the object.  Unlike a rename, that cannot bring back a deleted object.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -62,14 +61,6 @@ static uint64_t identity_of(const struct stat *st)
 	const uint64_t v[] = { st->st_ino, (uint64_t)st->st_mtim.tv_sec, (uint64_t)st->st_mtim.tv_nsec };
 
 	return bytes_fnv(BYTES_FNV, (struct bytes){ (const uint8_t *)v, sizeof v });
-}
-
-static struct repo_tag tag_of(uint64_t identity)
-{
-	struct repo_tag tag;
-
-	snprintf(tag.text, sizeof tag.text, "%" PRIx64, identity);
-	return tag;
 }
 
 /* --- opening */
@@ -300,42 +291,19 @@ static bool is_missing(int error)
 	return error == ENOENT || error == ENOTDIR || error == EISDIR;
 }
 
-static enum repo_result place_new(struct dir *d, const char *temporary, const char *name)
+/* A unique name is linked like any other, because the condition costs nothing here. */
+static enum repo_result place_file(struct dir *d, const char *temporary, const char *name, enum repo_put_mode mode)
 {
 	if (make_dirs(d, name) != 0)
 		return fail(d, name, "cannot create its directory");
+	if (mode == REPO_OVERWRITE)
+		return renameat(d->fd, temporary, d->fd, name) == 0 ? REPO_OK : fail(d, name, "rename");
 	if (link_final(d, temporary, name) != 0)
 		return errno == EEXIST ? REPO_EXISTS : fail(d, name, "link");
 	return REPO_OK;
 }
 
-static bool has_other_tag(const struct dir *d, const char *name, const struct repo_tag *tag)
-{
-	struct stat st;
-
-	return fstatat(d->fd, name, &st, 0) == 0 && strcmp(tag_of(identity_of(&st)).text, tag->text) != 0;
-}
-
-/* Somebody may delete the object and put another just before the swap.  So we look again at what we have taken out. */
-static enum repo_result place_instead(struct dir *d, const char *temporary, const char *name,
-                                      const struct repo_tag *tag)
-{
-	if (tag->text[0] == '\0')
-		return renameat(d->fd, temporary, d->fd, name) == 0 ? REPO_OK : fail(d, name, "rename");
-	if (has_other_tag(d, name, tag))
-		return REPO_EXISTS;
-	if (inject_fault("repo.swap") != 0 || compat_rename_exchange(d->fd, temporary, name) != 0)
-		return is_missing(errno) ? REPO_ABSENT : fail(d, name, "atomic swap of two files");
-	fault_hit("repo.swapped");
-	if (!has_other_tag(d, temporary, tag))
-		return REPO_OK;
-	if (compat_rename_exchange(d->fd, temporary, name) != 0 && !is_missing(errno))
-		return fail(d, name, "atomic swap of two files");
-	return REPO_EXISTS;
-}
-
-/* tag: of the object to replace, or empty for any; NULL: there must be none. */
-static enum repo_result store_file(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
+static enum repo_result store_file(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode)
 {
 	struct dir *d = (struct dir *)r;
 	enum repo_result result;
@@ -350,7 +318,7 @@ static enum repo_result store_file(struct repo *r, const char *name, const struc
 	if (file_write_all(fd, data) != 0 || inject_fault("repo.write") != 0 || file_sync_fd(fd) != 0)
 		result = fail(d, temporary, "write");
 	else
-		result = tag != NULL ? place_instead(d, temporary, name, tag) : place_new(d, temporary, name);
+		result = place_file(d, temporary, name, mode);
 	/* An object that existed already may not be durable yet, so sync its directory too. */
 	if ((result == REPO_OK || result == REPO_EXISTS) && sync_dirs(d, name) != 0)
 		result = fail(d, name, "sync of its directory");
@@ -359,19 +327,13 @@ static enum repo_result store_file(struct repo *r, const char *name, const struc
 	return result;
 }
 
-static enum repo_result dir_store(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
+static enum repo_result dir_put(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode)
 {
 	struct privilege turn = dir_turn(r);
-	enum repo_result result = store_file(r, name, tag, data);
+	enum repo_result result = store_file(r, name, data, mode);
 
 	privilege_end(&turn);
 	return result;
-}
-
-static enum repo_result dir_put(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode)
-{
-	(void)mode; /* the condition costs nothing here */
-	return dir_store(r, name, NULL, data);
 }
 
 /* --- get, delete */
@@ -407,7 +369,6 @@ static enum repo_result get_file(struct repo *r, const char *name, uint64_t from
 			left -= (size_t)got;
 		}
 	}
-	r->tag = tag_of(identity_of(&st));
 	close(fd);
 	return result;
 }
@@ -510,7 +471,7 @@ static enum repo_result list_entry(struct list *l, const char *name)
 	/* The file may have been deleted meanwhile, or be a symbolic link that leads nowhere. */
 	if (fstatat(l->d->fd, name, &st, 0) != 0)
 		return is_missing(errno) || errno == ELOOP ? REPO_OK : fail(l->d, name, "list");
-	l->d->repo.tag = tag_of(identity_of(&st));
+	l->d->repo.tag = identity_of(&st);
 	if (S_ISREG(st.st_mode))
 		report_file(l, name, (uint64_t)st.st_size);
 	return REPO_OK;
@@ -569,5 +530,5 @@ static void dir_about(struct repo *r, struct buf *out)
 	buf_fmt(out, "directory %s\n", ((struct dir *)r)->path);
 }
 
-const struct repo_kind repo_dir = { "dir:",  dir_open,   dir_copy, dir_close, dir_put, dir_store,
+const struct repo_kind repo_dir = { "dir:",  dir_open,   dir_copy, dir_close, dir_put,
 	                            dir_get, dir_delete, dir_list, dir_about, NULL };

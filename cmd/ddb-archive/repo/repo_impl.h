@@ -35,7 +35,7 @@ struct repo_shared {
 struct repo {
 	const struct repo_kind *kind;
 	char why[REPO_WHY_BYTES_MAX];
-	struct repo_tag tag;     /* repo_last_tag; set by get and list */
+	uint64_t tag;            /* repo_last_tag; set by list */
 	bool cold;               /* repo_last_is_cold; set by list */
 	bool marked;             /* the last delete has created a delete marker */
 	uint64_t server;         /* a hash of the server and the bucket; set by open */
@@ -75,7 +75,6 @@ struct repo_kind {
 	void (*close)(struct repo *r);
 	/* Returns REPO_EXISTS without comparing the contents. */
 	enum repo_result (*put)(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode);
-	enum repo_result (*replace)(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data);
 	/* n = 0: the whole object.  May leave partial data in out if it fails. */
 	enum repo_result (*get)(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out);
 	enum repo_result (*delete)(struct repo *r, const char *name);

@@ -13,7 +13,8 @@
 #include "repo/repo_impl.h"
 
 struct listed {
-	char *name, *tag;
+	char *name;
+	uint64_t tag;
 	uint64_t bytes;
 	bool cold;
 };
@@ -39,8 +40,7 @@ static bool collect(void *arg, const char *name, uint64_t bytes)
 	if (end == NULL || strcmp(name, c->what->after) <= 0)
 		return true;
 	MEM_GROW(c->v, c->n, c->cap, 64);
-	c->v[c->n++] = (struct listed){ mem_copy(name, (size_t)(end - name)), mem_str(c->r->tag.text), bytes,
-		                        c->r->cold };
+	c->v[c->n++] = (struct listed){ mem_copy(name, (size_t)(end - name)), c->r->tag, bytes, c->r->cold };
 	return true;
 }
 
@@ -60,12 +60,11 @@ static enum repo_result list_sorted(struct repo *r, const struct repo_listing *l
 		qsort(c.v, c.n, sizeof *c.v, listed_cmp);
 	for (size_t i = 0; i < c.n; i++) {
 		if (wanted && (i + 1 == c.n || listed_cmp(&c.v[i], &c.v[i + 1]) != 0)) {
-			strcpy(r->tag.text, c.v[i].tag);
+			r->tag = c.v[i].tag;
 			r->cold = c.v[i].cold;
 			wanted = l->each(l->arg, c.v[i].name, c.v[i].bytes);
 		}
 		free(c.v[i].name);
-		free(c.v[i].tag);
 	}
 	free(c.v);
 	return result;

@@ -68,16 +68,6 @@ static char *probe_name(void)
 	return mem_fmt("probe/%016" PRIx64, random);
 }
 
-static enum repo_result get_tag(struct repo *r, const char *name, struct repo_tag *tag)
-{
-	struct buf data = { 0 };
-	enum repo_result result = repo_get(r, name, &data);
-
-	*tag = r->tag;
-	buf_fini(&data);
-	return result;
-}
-
 static bool note_kept(void *arg, const char *name, uint64_t bytes)
 {
 	char **found = arg;
@@ -135,9 +125,10 @@ static enum repo_result end_probe(struct repo *r, const char *name, enum repo_re
 
 static enum repo_result probe_absence(struct repo *r, const char *name)
 {
-	struct repo_tag tag;
-	enum repo_result result = get_tag(r, name, &tag);
+	struct buf data = { 0 };
+	enum repo_result result = repo_get(r, name, &data);
 
+	buf_fini(&data);
 	if (result == REPO_OK)
 		return repo_fail(r, REPO_FAILED, "an object that was deleted is still there");
 	return result == REPO_ABSENT ? REPO_OK : result;
@@ -174,35 +165,11 @@ enum repo_result repo_probe(struct repo *r, enum repo_probe_depth depth, const c
 	return result;
 }
 
-static enum repo_result probe_refusal(struct repo *r, const char *name, const struct repo_tag *tag, const char *since)
-{
-	enum repo_result result = repo_replace(r, name, tag, BYTES_LIT("third"));
-
-	if (result == REPO_OK)
-		return repo_fail(r, REPO_FAILED, "the server ignores If-Match for an object that was %s", since);
-	return result == REPO_EXISTS || result == REPO_ABSENT ? REPO_OK : result;
-}
-
-enum repo_result repo_probe_replace(struct repo *r, bool *versioned)
+bool repo_probe_versions(struct repo *r)
 {
 	char *name = probe_name();
-	enum repo_result result = repo_put(r, name, BYTES_LIT("first"));
-	struct repo_tag tag;
+	bool has = repo_put(r, name, FIRST) != REPO_OK || repo_delete(r, name) != REPO_OK || r->marked;
 
-	if (result == REPO_OK)
-		result = get_tag(r, name, &tag);
-	if (result == REPO_OK)
-		result = repo_replace(r, name, &tag, BYTES_LIT("second"));
-	if (result == REPO_OK)
-		result = probe_refusal(r, name, &tag, "replaced");
-	if (result == REPO_OK)
-		result = get_tag(r, name, &tag);
-	if (result == REPO_OK)
-		result = repo_discard(r, name);
-	*versioned = r->marked;
-	if (result == REPO_OK)
-		result = probe_refusal(r, name, &tag, "deleted");
-	result = end_probe(r, name, result, &(const char *){ NULL });
 	free(name);
-	return result;
+	return has;
 }

@@ -85,49 +85,20 @@ static enum repo_result request_object(struct repo *r, const char *name, struct 
 	return result;
 }
 
-/* Without the quotes, with which Ceph matches no ETag.  One that could not be sent in a header counts as none. */
-static struct repo_tag unquoted_etag(const char *etag)
+static enum repo_result s3_put(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode)
 {
-	struct repo_tag tag = { "" };
-	size_t n = 0;
-
-	for (; etag != NULL && *etag != '\0'; etag++) {
-		if (*etag <= ' ' || *etag > '~' || n == sizeof tag.text - 1)
-			return (struct repo_tag){ "" };
-		if (*etag != '"')
-			tag.text[n++] = *etag;
-	}
-	return tag;
-}
-
-/* tag: of the object to replace, or empty for any; NULL: there must be none. */
-static enum repo_result s3_store(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
-{
-	const struct s3_http_request put = { .method = "PUT",
-		                             .body = data,
-		                             .if_match = tag != NULL ? tag->text : NULL };
+	const struct s3_http_request put = { .method = "PUT", .body = data, .overwrites = mode != REPO_IF_ABSENT };
 	struct buf none = { 0 };
 	enum repo_result result = request_object(r, name, put, &none);
 
 	r->ignores_encryption |= result == REPO_OK && s3_http_ignored_encryption(((struct s3 *)r)->http);
 	buf_fini(&none);
-	return result;
-}
-
-static enum repo_result s3_put(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode)
-{
-	enum repo_result result = s3_store(r, name, mode == REPO_UNIQUE ? &(struct repo_tag){ "" } : NULL, data);
-
 	return result == REPO_ABSENT ? REPO_FAILED : result;
 }
 
 static enum repo_result s3_get(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
-	enum repo_result result =
-		request_object(r, name, (struct s3_http_request){ .method = "GET", .from = from, .n = n }, out);
-
-	r->tag = unquoted_etag(s3_http_etag(((struct s3 *)r)->http));
-	return result;
+	return request_object(r, name, (struct s3_http_request){ .method = "GET", .from = from, .n = n }, out);
 }
 
 /* A refusal is not an error: an operator who withholds the permission, or locks objects, wants the versions kept. */
@@ -160,7 +131,7 @@ static enum repo_result s3_delete(struct repo *r, const char *name)
 struct object {
 	char *key; /* percent-encoded */
 	uint64_t bytes;
-	struct repo_tag tag;
+	uint64_t tag;
 	bool cold;
 };
 
@@ -222,7 +193,7 @@ static void on_value(void *arg, const char *parent, const char *name, const char
 		} else if (strcmp(name, "Size") == 0) {
 			p->bad |= !opt_u64(text, &p->next.bytes);
 		} else if (strcmp(name, "ETag") == 0) {
-			p->next.tag = unquoted_etag(text);
+			p->next.tag = text[0] != '\0' ? bytes_fnv(BYTES_FNV, bytes_str(text)) : 0;
 		} else if (strcmp(name, "StorageClass") == 0) {
 			p->next.cold = strcmp(text, "GLACIER") == 0 || strcmp(text, "DEEP_ARCHIVE") == 0;
 		}
@@ -331,5 +302,5 @@ static void s3_about(struct repo *r, struct buf *out)
 	s3_http_describe(((struct s3 *)r)->http, out);
 }
 
-const struct repo_kind repo_s3 = { "s3://", s3_open,   s3_copy, s3_close, s3_put,  s3_store,
+const struct repo_kind repo_s3 = { "s3://", s3_open,   s3_copy, s3_close, s3_put,
 	                           s3_get,  s3_delete, s3_list, s3_about, s3_purge };

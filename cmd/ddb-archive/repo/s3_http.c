@@ -240,10 +240,8 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 	if (put) {
 		md5(r->body, sum);
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("Content-MD5"), bytes_str(sum) };
-		if (r->if_match == NULL)
+		if (!r->overwrites)
 			headers[n++] = (struct httpmsg_header){ BYTES_LIT("If-None-Match"), BYTES_LIT("*") };
-		else if (r->if_match[0] != '\0')
-			headers[n++] = (struct httpmsg_header){ BYTES_LIT("If-Match"), bytes_str(r->if_match) };
 	}
 	if (put && h->shared->encryption != NULL)
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption"),
@@ -304,11 +302,6 @@ bool s3_http_made_delete_marker(struct s3_http *h)
 bool s3_http_ignored_encryption(struct s3_http *h)
 {
 	return h->shared->encryption != NULL && client_headers_get(&h->head, "x-amz-server-side-encryption") == NULL;
-}
-
-const char *s3_http_etag(struct s3_http *h)
-{
-	return client_headers_get(&h->head, "ETag");
 }
 
 /* What to do after an attempt. */
@@ -498,7 +491,7 @@ static void configure_curl(struct s3_http *h, const struct s3_http_request *r, s
 		 * libcurl silently resends a request if a reused connection closes without a response, although the
 		 * server may have stored the object.  That is harmless only if the PUT has no condition.
 		 */
-		if (r->if_match == NULL || r->if_match[0] != '\0')
+		if (!r->overwrites)
 			h->lib.setopt(c, CURLOPT_FRESH_CONNECT, 1L);
 	}
 	h->lib.setopt(c, CURLOPT_CUSTOMREQUEST, r->method);

@@ -34,9 +34,8 @@ struct s3_http_request {
 	struct bytes body;  /* of a PUT */
 	uint64_t from;      /* of a GET: the range of n bytes at this offset; n = 0: everything */
 	size_t n;
-	bool optional; /* the permission may be missing, so do not renew credentials after a refusal */
-	/* A PUT fails unless the object exists with this ETag; with NULL, unless it is absent. */
-	const char *if_match; /* "": no condition at all */
+	bool optional;   /* the permission may be missing, so do not renew credentials after a refusal */
+	bool overwrites; /* otherwise a PUT fails if the object exists */
 };
 
 /* Append "name=value", after a & if query is not empty. */
@@ -54,8 +53,8 @@ enum repo_result s3_http_full_as(const struct s3_http *h);         /* after REPO
 enum repo_result s3_http_fail(struct s3_http *h, const char *why); /* sets s3_http_why; returns REPO_FAILED */
 /* Did the last request, a DELETE, create a delete marker?  Then the bucket is versioned. */
 bool s3_http_made_delete_marker(struct s3_http *h);
-bool s3_http_ignored_encryption(struct s3_http *h);        /* the response to the last PUT does not confirm it */
-const char *s3_http_etag(struct s3_http *h);               /* of the last response; NULL: it has none */
+bool s3_http_ignored_encryption(struct s3_http *h); /* the response to the last PUT does not confirm it */
+
 void s3_http_describe(struct s3_http *h, struct buf *out); /* see repo_describe */
 
 #endif
