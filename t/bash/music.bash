@@ -11,7 +11,7 @@ make_music() { # OPTION...: of the cluster
 	ddb-archive push plain
 	for i in 1 2 3 4 5 6; do
 		ddb put music "{\"artist\":\"Bach\",\"song\":\"$i\",\"year\":$((1720 + i))}"
-		[ "$i" = 5 ] && ddb-archive snapshot music || ddb-archive push music
+		if [ "$i" = 5 ]; then ddb-archive snapshot music; else ddb-archive push music; fi
 		# Take the snapshot between two segments, each of which has a successor.
 		[ "$i" != 2 ] || ddb-archive backup music --name second >"$TEMP/backup"
 		[ "$i" != 4 ] || date -u +%FT%T.%6NZ >"$TEMP/fourth"
@@ -66,5 +66,5 @@ flip() { # FILE: one bit in the middle
 	local at byte
 	at=$(($(stat -c %s "$1") / 2))
 	byte=$(od -An -tu1 -j "$at" -N 1 "$1")
-	printf "\\x$(printf %x $((byte ^ 4)))" | dd of="$1" bs=1 seek="$at" conv=notrunc status=none
+	printf %b "\\x$(printf %x $((byte ^ 4)))" | dd of="$1" bs=1 seek="$at" conv=notrunc status=none
 }
