@@ -21,7 +21,7 @@ rows() { # [OPTION...] PREFIX
 	"$DDB_ROOT/build/rel/t/tools/rows" "$@"
 }
 
-# The agent has probed the bucket and begun its heartbeats.  The next ones are far away, so the test's requests are the only ones.
+# The agent has probed the bucket, and stores no heartbeat of its own for 12 s after a commit.
 begin_in_quiet_bucket() {
 	bucket_start
 	begin
@@ -154,9 +154,9 @@ takes_few_requests() { # DELAY
 
 # Send a request for each line of the input, all at once and without any retry.  Prints the responses.
 burst() { # OPERATION
-	local body pids=() pid i=0
+	local body pids=() pid
 	while read -r body; do
-		post_once "$1" "$body" --fail-with-body -o "$TEMP/$1.$((i++))" 3>&- &
+		post_once "$1" "$body" --fail-with-body -o "$TEMP/$1.${#pids[@]}" 3>&- &
 		pids+=($!)
 	done
 	for pid in "${pids[@]}"; do
@@ -208,7 +208,7 @@ newest_is() { # NAME
 @test "order: it is the newest for recover too, after all clocks were ahead" {
 	own_clocks
 	expect_faults
-	begin
+	begin --format-level 10
 	backup_at all +8760h ahead
 	backup_at all 0 right
 	newest_is right
