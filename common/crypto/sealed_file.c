@@ -184,7 +184,9 @@ static bool take_turn(struct turn *t, const char *home, const char *path, unsign
 	*t = (struct turn){ .path = path, .file.fd = -1 };
 	if (!find_key(t, home, why))
 		return false;
-	return file_begin(&t->file, path, flags | FILE_TURNS) == 0 ? find_key(t, home, why) : say_errno(path, why);
+	if ((flags & FILE_OUTPUT) == 0)
+		flags |= FILE_TURNS;
+	return file_begin(&t->file, path, flags) == 0 ? find_key(t, home, why) : say_errno(path, why);
 }
 
 static bool put(struct turn *t, struct bytes contents, struct buf *why)

@@ -29,7 +29,8 @@ int sealed_file_key_at(int dir, const char *path, uint64_t *key);
 int sealed_file_read(const char *path, struct buf *out, struct buf *why);
 
 /*
- * The writers use the current key of the home, if it has one.  They take turns (FILE_TURNS).
+ * The writers use the current key of the home, if it has one.  They take turns (FILE_TURNS), but one with
+ * FILE_OUTPUT gives up instead of waiting.
  * sealed_file_replace is as file_replace.  sealed_file_create writes durably with mode 0600, unless the file is there:
  * 1 created, 0 it was there, -1.
  */

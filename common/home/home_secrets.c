@@ -24,7 +24,8 @@ static const char *const secrets[] = {
 	"credentials*",
 	"access.key*",
 	"archive.key*",
-	"archive-state/index-*",
+	"archive-state/commit-*",
+	"archive-state/index-*", /* of agents up to format level 10 */
 	"tls/host.pem*",
 	"tls/ca-key.pem*",
 	"settings.d/root-keys*",

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
+#include "crypto/sealed_file.h"
 
 #define COPY_FILE "commit"
 #define NOTICE_FILE "vanished"
@@ -24,15 +25,16 @@ static bool has_copy(const struct archive *a)
 uint64_t last_commit_load(const struct archive *a, struct buf *stored)
 {
 	char *path = has_copy(a) ? archive_state_path(a, COPY_FILE) : NULL;
-	struct buf raw = { 0 };
+	struct buf raw = { 0 }, why = { 0 };
 	uint64_t progress = 0;
 
-	if (path != NULL && file_read(path, &raw) == 0 && raw.n >= 16 &&
+	if (path != NULL && sealed_file_read(path, &raw, &why) == 1 && raw.n >= 16 &&
 	    load_u64(raw.p) == bytes_fnv(BYTES_FNV, bytes_from(buf_view(&raw), 8))) {
 		progress = load_u64(raw.p + 8);
 		buf_bytes(stored, bytes_from(buf_view(&raw), 16));
 	}
 	buf_fini(&raw);
+	buf_fini(&why);
 	free(path);
 	return progress;
 }
@@ -41,7 +43,7 @@ uint64_t last_commit_load(const struct archive *a, struct buf *stored)
 void last_commit_save(const struct archive *a, uint64_t progress, struct bytes stored)
 {
 	struct buf raw = { 0 };
-	struct file_writer w;
+	bool muted = log_is_muted();
 	char *path;
 
 	if (!has_copy(a))
@@ -52,9 +54,9 @@ void last_commit_save(const struct archive *a, uint64_t progress, struct bytes s
 	store_u64(raw.p, bytes_fnv(BYTES_FNV, bytes_from(buf_view(&raw), 8)));
 	free(archive_state_file(a, COPY_FILE)); /* creates the directory */
 	path = archive_state_path(a, COPY_FILE);
-	if (file_begin(&w, path, FILE_OUTPUT | FILE_SECRET) == 0 && file_write_all(w.fd, buf_view(&raw)) == 0)
-		file_commit(&w);
-	file_abort(&w);
+	log_mute(true);
+	sealed_file_replace(a->home, path, buf_view(&raw), FILE_OUTPUT | FILE_SECRET);
+	log_mute(muted);
 	buf_fini(&raw);
 	free(path);
 }
