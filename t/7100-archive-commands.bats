@@ -189,6 +189,26 @@ names_key() { # TABLE
 	run -1 on_cluster ddb-archive list gone
 }
 
+@test "restore: of an expired table it offers no time after the last backup" {
+	local k
+	on_cluster ddb create expired --key k:S
+	on_cluster ddb put expired '{"k":"a"}'
+	on_cluster ddb-archive backup expired --name kept
+	for k in b c; do
+		on_cluster ddb put expired "{\"k\":\"$k\"}"
+		on_cluster ddb-archive push expired
+	done
+	on_cluster ddb drop expired --yes
+	on_cluster wait_for refute ddb desc expired
+	on_cluster ddb-archive prune --keep-within 1ms expired
+	run -0 --separate-stderr on_cluster ddb-archive restore expired --print --offline
+	assert_output '{"k":{"S":"a"}}'
+	[[ $stderr == *'only its backups are left'* ]]
+	run -8 on_cluster ddb-archive restore expired --print --offline --to-time "$(date +%s%6N)"
+	run -0 on_cluster ddb-archive restore expired --print --offline --to-time "${output##*the archive ends at }"
+	assert_output '{"k":{"S":"a"}}'
+}
+
 @test "cat: what was written, for people and as entries" {
 	run -0 ddb-archive cat music
 	assert_line --index 0 --regexp '^20[0-9T:.-]+Z [0-9]+ [0-9]+ put \{"artist":"Bach","song":"2","year":1722\}$'

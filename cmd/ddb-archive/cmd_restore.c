@@ -149,6 +149,17 @@ static int find_table(struct restore *r, const char *name, uint64_t restorable_t
 	return code;
 }
 
+/* Of a table that was dropped before its retention period, prune has kept only what the backups need. */
+static int end_at_last_backup(struct restore *r)
+{
+	int code = history_last_backup(&r->a, r->pitr.table.id, UINT64_MAX, &r->pitr.restorable_time);
+
+	if (code == 0 && r->time == 0 && r->pitr.restorable_time > 0)
+		log_warn("table %.*s: only its backups are left, so the last one is restored",
+		         BYTES_ARG(r->pitr.table.name));
+	return code;
+}
+
 /* r->time is 0, or the time that text names. */
 static int choose_time(struct restore *r, const char *text)
 {
@@ -243,6 +254,8 @@ int cmd_restore(int argc, char **argv)
 		code = predecessor_limit(&named, r.a.id, &r.pitr.restorable_time);
 	if (code == 0 && !offline)
 		code = timeline_confirm(&r.a);
+	if (code == 0 && r.pitr.restorable_time == 0 && r.pitr.coverage.time == 0)
+		code = end_at_last_backup(&r);
 	if (code == 0)
 		code = choose_time(&r, text);
 	if (code == 0)

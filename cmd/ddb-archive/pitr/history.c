@@ -6,7 +6,9 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
+#include "data/attr.h"
 #include "folder/tables.h"
+#include "format/backup.h"
 #include "format/predecessor.h"
 
 struct coverage_period history_window(const struct coverage *c)
@@ -70,6 +72,22 @@ int history_check(const struct archive *a, const struct coverage *c, struct byte
 	archive_error(a, DDB_EXIT_WINDOW, "%.*s", BYTES_ARG(why));
 	buf_fini(&why);
 	return DDB_EXIT_WINDOW;
+}
+
+/* A record that cannot be read may be that of a later one. */
+int history_last_backup(struct archive *a, uint64_t table, uint64_t until, uint64_t *time)
+{
+	struct records all;
+	int code = backup_list(a, &all);
+
+	*time = 0;
+	for (const struct record *r = all.v; r < all.v + all.n; r++) {
+		if (attr_number(r->item, "Table") == table && attr_number(r->item, "Time") <= until)
+			*time = MAX(*time, attr_number(r->item, "Time"));
+		code = code != 0 ? code : r->code;
+	}
+	records_fini(&all);
+	return *time == until ? 0 : code;
 }
 
 /*

@@ -27,6 +27,9 @@ int history_check(const struct archive *a, const struct coverage *c, struct byte
 /* Append that message, for the times between `from` and `to` that r and its neighbours exclude. */
 void history_explain(struct buf *why, struct bytes name, const struct coverage_range *r, uint64_t from, uint64_t to);
 
+/* The time of the table's last backup up to `until`; 0: there is none. */
+int history_last_backup(struct archive *a, uint64_t table, uint64_t until, uint64_t *time);
+
 /* The periods of a table and of those that it continues, oldest first.  The caller frees *out. */
 int history_periods(struct archive *a, uint64_t table, struct coverage_period **out, size_t *n);
 

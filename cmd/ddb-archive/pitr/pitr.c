@@ -11,7 +11,6 @@
 #include "data/key.h"
 #include "data/tx_lock.h"
 #include "folder/rows.h"
-#include "format/backup.h"
 #include "format/object.h"
 #include "format/progress.h"
 #include "format/workers.h"
@@ -195,19 +194,6 @@ static int make_plan(const struct pitr *p, struct replay *log)
 	return code;
 }
 
-static int find_backup(struct archive *a, uint64_t table, uint64_t time, bool *found)
-{
-	struct records all;
-	int code = backup_list(a, &all);
-
-	for (const struct record *r = all.v; r < all.v + all.n; r++) {
-		*found |= attr_number(r->item, "Table") == table && attr_number(r->item, "Time") == time;
-		code = code != 0 ? code : r->code;
-	}
-	records_fini(&all);
-	return *found ? 0 : code;
-}
-
 /* A snapshot shows no locks, and the first versions of format 1 took snapshots while locks were held. */
 static bool may_hide_locks(const struct restore_plan *plan)
 {
@@ -249,6 +235,7 @@ static int run_replay(const struct pitr *p, struct replay *log, void (*reset)(vo
 {
 	int code = make_plan(p, log);
 	const struct restore_plan newest = log->plan;
+	uint64_t backup;
 
 	if (code == 0 && may_hide_locks(&newest)) {
 		log->plan.snapshot_time = restore_plan_begins(&newest) - LOCKED_US;
@@ -262,7 +249,8 @@ static int run_replay(const struct pitr *p, struct replay *log, void (*reset)(vo
 		code = replay_run(log);
 	if (code != DDB_EXIT_WINDOW)
 		return code;
-	code = find_backup(log->a, p->table.id, newest.time, &log->plan.is_backup);
+	code = history_last_backup(log->a, p->table.id, newest.time, &backup);
+	log->plan.is_backup = backup > 0 && backup == newest.time;
 	reset(log->arg);
 	if (code == 0)
 		code = log->plan.is_backup ? make_plan(p, log) : DDB_EXIT_WINDOW;
