@@ -6,27 +6,23 @@
 
 #include "base/mem.h"
 #include "cmd/ddb-archive/format/gap.h"
-#include "cmd/ddb-archive/format/intent.h"
 #include "cmd/ddb-archive/format/object.h"
 #include "cmd/ddb-archive/format/predecessor.h"
 #include "cmd/ddb-archive/format/segment.h"
 #include "cmd/ddb-archive/keys/key_usage.h"
 #include "cmd/ddb-archive/run/memo.h"
 
-/* The name of a gap's record, or of an intent, is its content. */
+/* The name of a gap's record is its content. */
 static void try_as_name(const uint8_t *data, size_t n)
 {
 	char *name = mem_copy(data, n);
-	struct intent i;
 	struct gap g;
 	struct segment s;
 	struct predecessor p;
 	struct predecessor_origin o;
 
-	if (intent_parse(name, &i))
-		assert(intent_merge(&i, 1, i.table).common < i.last);
-	if (segment_parse(name, 0, &s))
-		assert(segment_known_last(&s) >= s.first);
+	if (segment_of_row(&(struct manifest_row){ .key = name }, &s))
+		assert(!s.has_head && strstr(name, "/log/") != NULL);
 	if (gap_parse(name, &g))
 		assert(g.floor <= g.from);
 	if (predecessor_parse(name, &p))

@@ -1,9 +1,6 @@
 /* An archive that the first version wrote (t/golden/make-archive): it is read as it was then, and its tables can be restored. */
 #include "t/unit/ddb-archive/archive_bench.h"
 #include "t/unit/ddb-archive/archive_text.h"
-#include "cmd/ddb-archive/format/ahead_range.h"
-#include "cmd/ddb-archive/format/gap.h"
-#include "cmd/ddb-archive/format/intent.h"
 #include "cmd/ddb-archive/verify/verify.h"
 #include "golden.h"
 
@@ -128,43 +125,52 @@ TEST(verify_finds_nothing_wrong_with_it)
 	bench_close();
 }
 
+static struct coverage_range marked_ranges[] = { { COVERAGE_GAP, 20, 30, .acknowledged = false }, { COVERAGE_GAP, 40, COVERAGE_OPEN, .acknowledged = true },
+	                                         { COVERAGE_CLOCK, 50, 60, .acknowledged = true } };
+static const struct coverage marked = { TABLE, .floor = 10, .range = marked_ranges, .ranges = ARRAY_LEN(marked_ranges),
+	                                .intent = &(struct coverage_intent){ 70, 80, 90, 1 }, .intents = 1 };
+
+/* The golden file has all markers of that table but its floor. */
+static char *name_of_floor(void)
+{
+	return mem_fmt("%s/t/%016x/floor/%016x", bench.id, TABLE, 30);
+}
+
 TEST(markers_are_written_as_they_were)
 {
 	struct buf text = { 0 };
-	char *name;
+	char *floor;
 
-	bench_open();
 	memset(bench.id, '0', sizeof bench.id - 1);
-	CHECK_INT(gap_put(&bench, &(struct gap){ TABLE, 10, 20, false }), 0);
-	CHECK_INT(gap_put(&bench, &(struct gap){ TABLE, 30, 40, true }), 0);
-	CHECK_INT(ahead_range_put(&bench, TABLE, (struct ahead_range){ 50, 60 }, false), 0);
-	name = mem_fmt("%s/intent/%016x-%016x-%016x-%016x-%016x", bench.id, TABLE, 70, 80, 90, 1); /* intent_put draws its nonce */
-	CHECK_INT(archive_put_marker(&bench, name), 0);
-	buf_str(&text, "55\n");
+	bench_open();
+	put_coverage(marked);
+	floor = name_of_floor();
+	CHECK_INT(repo_get(bench.repo, floor, &text), REPO_OK);
+	CHECK_INT(repo_delete(bench.repo, floor), REPO_OK);
+	CHECK_INT(repo_delete(bench.repo, "00000000000000000000000000000000/state/begun"), REPO_OK); /* it is no marker */
+	buf_set(&text, BYTES_LIT("55\n"));
 	CHECK(archive_text(bench.repo, &text));
 	CHECK(golden_same(MARKERS, &text));
-	free(name);
+	free(floor);
 	buf_fini(&text);
 	bench_close();
 }
 
 TEST(markers_are_read_as_they_were)
 {
-	struct ahead_range r;
-	struct intent *i;
-	struct gap *g;
-	size_t n;
+	struct buf wanted = { 0 }, head = { 0 };
+	char *floor;
 
 	bench_open();
 	load(MARKERS);
-	CHECK_INT(gap_list(&bench, TABLE, &g, &n), 0);
-	CHECK(n == 2 && g[0].floor == 10 && g[0].from == 20 && !g[0].acknowledged && g[1].acknowledged);
-	CHECK_INT(ahead_range_find(&bench, TABLE, time_between, &r), 0);
-	CHECK(r.from == 50 && r.to == 60);
-	CHECK_INT(intent_list(&bench, &i, &n), 0);
-	CHECK(n == 1 && i->table == TABLE && i->common == 70 && i->own == 80 && i->last == 90);
-	free(i);
-	free(g);
+	floor = name_of_floor();
+	CHECK_INT(repo_put(bench.repo, floor, BYTES_LIT("the name says all")), REPO_OK);
+	coverage_encode(&marked, &wanted);
+	CHECK_INT(rows_get(&bench, &head, COVERAGE_KEY, (uint64_t)TABLE), 0);
+	CHECK(bytes_eq(buf_view(&head), buf_view(&wanted)));
+	free(floor);
+	buf_fini(&wanted);
+	buf_fini(&head);
 	bench_close();
 }
 
