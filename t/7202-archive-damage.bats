@@ -28,7 +28,7 @@ damage() { # FILE...
 # The segment that write made so many times before the last.
 segment() { # BACK
 	local part
-	part=$(find "$DIR" -name 00000000 | head -n 1)
+	part=$(find "$DIR" -name '00000000*' -path '*/snap/*/*' | head -n 1)
 	find "${part%/snap/*}/log" -type f | sort | tail -n $(($1 + 1)) | head -n 1
 }
 
@@ -71,7 +71,8 @@ unreadable() { # FILE
 	truncate -s 65M "$1"
 }
 
-@test "damage: a definition is written again" {
+@test "damage: in format 1, a definition is written again" {
+	own_cluster --format-level 10
 	backed_up idle
 	damage "$DIR"/def/*
 	restores "$(ddb backup idle)" 0
@@ -85,17 +86,17 @@ unreadable() { # FILE
 	local part
 	backed_up rotten
 	ddb drop rotten --yes
-	part=$(find "$DIR" -name 00000000)
+	part=$(find "$DIR" -name '00000000*' -path '*/snap/*/*')
 	cp "$part" "$BATS_TEST_TMPDIR/sound"
 	damage "$part"
 	run -1 ddb restore "$ARN" --as never
-	assert_output --regexp 'restore of table never has failed.*/00000000 is damaged'
+	assert_output --regexp 'restore of table never has failed.*/00000000[-0-9a-f]* is damaged'
 	run -1 ddb call DescribeTable '{"TableName":"never"}'
-	assert_output --partial '/00000000 is damaged'
+	assert_output --regexp '/00000000[-0-9a-f]* is damaged'
 	has_event 'table never: the restore has failed'
 	assert_equal "$(state "$ARN")" DELETED
 	run -1 ddb restore "$ARN" --as never
-	assert_output --regexp 'The backup cannot be restored: .*/00000000 is damaged'
+	assert_output --regexp 'The backup cannot be restored: .*/00000000[-0-9a-f]* is damaged'
 	run -1 ddb-archive mend --backups rotten
 	cp "$BATS_TEST_TMPDIR/sound" "$part"
 	ddb-archive mend --backups rotten
@@ -106,7 +107,7 @@ unreadable() { # FILE
 @test "damage: an export that fails names the object, on stderr and in its record" {
 	local part cause
 	backed_up spoilt
-	part=$(find "$DIR" -name 00000000 | sort | tail -n 1)
+	part=$(find "$DIR" -name '00000000*' -path '*/snap/*/*' | sort | tail -n 1)
 	cause="${part#"$DDB_HOME"/archive/} is damaged"
 	damage "$part"
 	run -1 ddb-archive export spoilt --bucket test --record first
@@ -124,7 +125,7 @@ unreadable() { # FILE
 	ddb drop holes --yes
 	rm "$missing"
 	run -1 ddb restore "$arn" --as never
-	assert_output --partial 'lacks a segment'
+	assert_output --regexp 'is missing|no such object|lacks a segment'
 	find "${missing%/*}" -type f -delete
 	run -8 ddb-archive restore holes --print
 }
@@ -154,10 +155,11 @@ unreadable() { # FILE
 }
 
 # bats test_tags=long
-@test "damage: a snapshot with a missing part or a damaged end is replaced, and backups that need it are DELETED" {
+@test "damage: in format 1, a snapshot with a missing part or a damaged end is replaced, and backups that need it are DELETED" {
+	own_cluster --format-level 10
 	backed_up part
 	write 1
-	rm "$DIR"/g/*/snap/*/00000000
+	rm "$DIR"/g/*/snap/*/00000000*
 	restores "$(ddb backup part)" 1
 	drills
 	assert_equal "$(state "$ARN")" DELETED
@@ -173,7 +175,7 @@ unreadable() { # FILE
 @test "damage: mending takes its snapshot though another process archives meanwhile, and leaves the damaged part alone" {
 	local part pid
 	backed_up busy
-	part=$(find "$DIR" -name 00000000)
+	part=$(find "$DIR" -name '00000000*' -path '*/snap/*/*')
 	cp "$part" "$BATS_TEST_TMPDIR/sound"
 	damage "$part"
 	cp "$part" "$BATS_TEST_TMPDIR/damaged"
@@ -199,7 +201,7 @@ unreadable() { # FILE
 	backed_up passing
 	write 1
 	begins=$(window_begins)
-	objects=$(find "$DIR"/def "$DIR"/g/*/snap -type f -printf '%p %T@\n')
+	objects=$(find "$DIR"/g/*/snap -type f -printf '%p %T@\n')
 	for n in {1..15}; do                             # those of the push, and the first of the search for damage
 		DDB_FAULT=repo.read:EIO:$n run ddb-archive mend passing
 		assert_output --partial 'fault repo.read'
@@ -212,33 +214,39 @@ unreadable() { # FILE
 		assert_equal "$(state "$ARN")" AVAILABLE
 	done
 	assert_equal "$(window_begins)" "$begins"
-	assert_equal "$(find "$DIR"/def "$DIR"/g/*/snap -type f -printf '%p %T@\n')" "$objects"
+	assert_equal "$(find "$DIR"/g/*/snap -type f -printf '%p %T@\n')" "$objects"
 	assert_no_output gaps
 	restores "$ARN" 0
 }
 
 # bats test_tags=long
-@test "damage: an object that stays unreadable costs a new snapshot or fails the backup, and nothing is written off" {
+@test "damage: an object that stays unreadable costs a new snapshot, and its backup until it is back" {
 	local begins part
 	backed_up stuck
 	begins=$(window_begins)
-	part=$(find "$DIR" -name 00000000)
+	part=$(find "$DIR" -name '00000000*' -path '*/snap/*/*')
 	unreadable "$part"
 	run -1 ddb restore "$ARN" --as never
+	assert_output --partial 'the object is too large'
 	restores "$(ddb backup stuck)" 0
-	assert_equal "$(state "$ARN")" AVAILABLE
-	run -1 ddb-archive mend --backups stuck
 	assert_equal "$(state "$ARN")" DELETED
+	run -1 ddb-archive mend --backups stuck
+	assert_output --partial 'the object is too large'
 	cp "$BATS_TEST_TMPDIR/sound" "$part"
 	ddb-archive mend --backups stuck
 	restores "$ARN" 0
 	assert_equal "$(window_begins)" "$begins"
 	assert_no_output gaps
+}
+
+# bats test_tags=long
+@test "damage: in format 1, a definition that stays unreadable fails a new backup" {
+	own_cluster --format-level 10
+	backed_up undefined
 	unreadable "$(find "$DIR/def" -type f | sort | tail -n 1)"
-	run -1 ddb backup stuck
+	run -1 ddb backup undefined
 	assert_output --partial 'the object is too large'
-	has_event 'table stuck: backup/' | grep 'has failed: .*the object is too large'
-	assert_equal "$(state "$ARN")" AVAILABLE
+	has_event 'table undefined: backup/' | grep 'has failed: .*the object is too large'
 }
 
 # bats test_tags=long
@@ -247,7 +255,7 @@ unreadable() { # FILE
 	ddb-archive key --quiet
 	backed_up sealed
 	write 1
-	damage "$DIR"/def/* "$DIR"/g/*/snap/*/00000000
+	damage "$DIR"/g/*/snap/*/00000000*
 	restores "$(ddb backup sealed)" 1
 	assert_equal "$(state "$ARN")" DELETED
 	has_gap
@@ -264,7 +272,7 @@ unreadable() { # FILE
 	backed_up followed
 	ddb recovery followed on
 	write 1
-	damage "$DIR"/g/*/snap/*/00000000
+	damage "$DIR"/g/*/snap/*/00000000*
 	wait_for has_gap
 	restores followed 1
 }

@@ -20,11 +20,12 @@
 #include "format/progress.h"
 #include "home/here.h"
 #include "push/capture.h"
-#include "push/repair.h"
 #include "restore/rejoin.h"
 #include "run/job.h"
 #include "run/reporter.h"
 #include "timeline/timeline.h"
+#include "verify/faults.h"
+#include "verify/mend.h"
 
 #define SYSTEM_READ_MS 5000 /* below format level 11 DeleteTable waits for a system backup, for 13 s at most */
 #define LATE_MS 60000       /* DynamoDB's backups have no write from so long after the request */
@@ -86,15 +87,14 @@ static int fix_time(struct archive *a, struct job_state *r, const char *table, b
 	return code;
 }
 
-/* Read the table as of the fixed time.  *sound is false if the archive needs a repair. */
-static int finish_at_fixed_time(struct archive *a, struct job_state *r, const char *table, bool due, bool *sound)
+/* Read the table as of the fixed time.  *is_lost: as for mend_read. */
+static int finish_at_fixed_time(struct archive *a, struct job_state *r, const char *table, bool due, bool *is_lost)
 {
 	uint64_t id = attr_number(r->asked, "Table"), time, finished;
 	int code = backup_fixed_time(r, &time, &finished);
 
 	if (code == 0)
-		code = repair_read_table(a, id, time);
-	*sound = code != DDB_EXIT_NEGATIVE && code != DDB_EXIT_WINDOW && code != DDB_EXIT_IO;
+		code = mend_read(a, id, time, 0, is_lost);
 	if (code != 0)
 		return code;
 	if (due)
@@ -107,11 +107,14 @@ static int finish_at_fixed_time(struct archive *a, struct job_state *r, const ch
  * accepts none, but its prepared transactions still commit, perhaps with a timestamp beyond all of its entries.  A first
  * final time waits for these transactions, and so the second one includes them.
  */
-static int archive_last_writes(struct archive *a, const struct job_state *r, struct push *p, uint64_t *time)
+static int archive_last_writes(struct archive *a, const struct job_state *r, struct push *p, uint64_t *time,
+                               bool *is_lost)
 {
 	uint64_t first = 0;
-	int code = is_final_backup(r) ? repair_table(a, p, &first, 0) : repair_table(a, p, NULL, SYSTEM_READ_MS);
+	int code = is_final_backup(r) ? push_finalize(a, p, &first) : push_present(a, p, &first);
 
+	if (code == 0)
+		code = mend_read(a, p->location.table.id, first, is_final_backup(r) ? 0 : SYSTEM_READ_MS, is_lost);
 	if (code != 0)
 		return code;
 	fault_hit("backup.read");
@@ -119,17 +122,20 @@ static int archive_last_writes(struct archive *a, const struct job_state *r, str
 	return push_finalize(a, p, time);
 }
 
-/* Archive all writes so far, and repair what is not readable. */
-static int finish_at_present(struct archive *a, struct job_state *r, const char *table)
+/* Archive all writes so far, and read them. */
+static int finish_at_present(struct archive *a, struct job_state *r, const char *table, bool *is_lost)
 {
 	struct push p = { .restorable_time = 0 };
 	uint64_t time = 0;
 	int code = push_begin(a, table, &p);
 
+	*is_lost = false;
 	if (code == 0 && p.location.table.id != attr_number(r->asked, "Table"))
 		code = archive_error(a, DDB_EXIT_NEGATIVE, "table %s was deleted and created again", table);
-	if (code == 0)
-		code = is_system(r) ? archive_last_writes(a, r, &p, &time) : repair_table(a, &p, &time, 0);
+	if (code == 0 && is_system(r))
+		code = archive_last_writes(a, r, &p, &time, is_lost);
+	else if (code == 0 && (code = push_finalize(a, &p, &time)) == 0)
+		code = mend_read(a, p.location.table.id, time, 0, is_lost);
 	if (code == 0)
 		code = backup_done(r, time, push_newest(&p));
 	if (code == 0)
@@ -143,7 +149,7 @@ static int make_backup(struct archive *a, struct job_state *r, bool time_only)
 {
 	struct bytes is = object_bytes(r->asked, "TableName");
 	char table[NAMESPACE_NAME_MAX + 1];
-	bool due = true, sound = false;
+	bool due = true, is_lost = false;
 	int code, lock;
 
 	snprintf(table, sizeof table, "%.*s", BYTES_ARG(is));
@@ -153,10 +159,10 @@ static int make_backup(struct archive *a, struct job_state *r, bool time_only)
 	progress_set_waiting(true);
 	lock = push_lock(a, table);
 	progress_set_waiting(false);
-	if (r->steps > 0)
-		code = finish_at_fixed_time(a, r, table, due, &sound);
-	if (!sound)
-		code = finish_at_present(a, r, table);
+	code = r->steps > 0 ? finish_at_fixed_time(a, r, table, due, &is_lost)
+	                    : finish_at_present(a, r, table, &is_lost);
+	if (is_lost) /* but the table has been repaired */
+		code = finish_at_present(a, r, table, &is_lost);
 	push_unlock(lock);
 	return code;
 }
@@ -178,7 +184,7 @@ static int fail_backup(struct archive *a, const struct job_state *r, const char 
 	int code;
 
 	end_job(a, id, why);
-	code = is_final_backup(r) && backup_delete(a, id) == 0 ? 0 : backup_mark_lost(a, id, why);
+	code = is_final_backup(r) && backup_delete(a, id) == 0 ? 0 : backup_mark_lost(a, a->id, id, why);
 	free(why);
 	return code;
 }
@@ -187,8 +193,8 @@ static int run_backup(struct archive *a, const char *id, struct job_state *r, bo
 {
 	int code = make_backup(a, r, time_only);
 
-	for (unsigned i = 1; i < REPAIR_TRIES && code == DDB_EXIT_IO; i++) {
-		repair_pause(a, i);
+	for (unsigned i = 1; i < FAULTS_TRIES && code == DDB_EXIT_IO; i++) {
+		faults_pause(a, i);
 		code = make_backup(a, r, time_only);
 	}
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)

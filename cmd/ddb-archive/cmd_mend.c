@@ -1,142 +1,144 @@
-/* ddb-archive mend: repairs damaged archives of tables, and finds backups that cannot be restored. */
-#include <stdatomic.h>
+/*
+ * ddb-archive mend: checks the archive, and repairs what a live cluster can repair.  The agent runs it every hour, with
+ * --for-agent.  That run reads a share of the objects instead of those that the tables need at present.
+ */
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "cmd.h"
-#include "format/backup.h"
-#include "format/inventory.h"
-#include "push/push_access.h"
-#include "push/repair.h"
-#include "run/control_plane.h"
-#include "run/memo.h"
+#include "folder/folder.h"
+#include "format/predecessor.h"
 #include "run/reporter.h"
 #include "timeline/timeline.h"
+#include "verify/findings.h"
+#include "verify/mend.h"
+#include "verify/verify.h"
 
-#define SOUND_US (UINT64_C(14) * 86400000000) /* an unchanged table is read again after once to twice this time */
+#define AGENT_BYTES_PER_S (32u << 20)
+#define STEP_INTERVALS_MAX 4 /* after a long pause, one step makes up for no more than this */
+#define PASS_SHARE 0.9       /* of the scrub interval; the rest allows for late steps */
+#define RENEW_US UINT64_C(86400000000)
 
-/* A table of the cluster.  If its definition in the archive is lost, only the cluster knows its name. */
-struct expected_table {
-	uint64_t id;
-	char *name;
-	bool found; /* in the archive, by that name */
-};
-
-struct repairing {
+struct mending {
 	struct archive a;
-	bool backups, changed;
-	struct records all_backups;
-	struct memo *sound; /* the tables that were read */
-	struct expected_table *expected;
-	size_t expected_n;
-	uint64_t now;
-	_Atomic int code; /* of the first table that failed; the others are still repaired */
+	struct verify v;
+	struct findings_state state;
+	uint64_t began;
+	uint64_t interval_ms, scrub_ms; /* the agent's settings; interval_ms is 0 in any other run */
+	bool renews;                    /* the pages, so that a rule that expires old objects never takes them */
 };
 
-static void note_result(struct repairing *m, int code)
+/* The share of the objects that corresponds to the time since the last check. */
+static struct faults_share choose_share(const struct mending *m)
 {
-	int none = 0;
+	double elapsed_ms = (double)MIN((m->began - m->state.listed) / 1000, STEP_INTERVALS_MAX * m->interval_ms);
+	double places = m->scrub_ms > 0 ? 1 + FINDINGS_PLACES * elapsed_ms / (PASS_SHARE * (double)m->scrub_ms) : 0;
 
-	atomic_compare_exchange_strong(&m->code, &none, code);
+	return (struct faults_share){ m->state.place, (uint64_t)MIN(places, FINDINGS_PLACES), FINDINGS_PLACES };
 }
 
-static int expect_table(void *arg, const char *name, uint64_t id)
+/* Nothing commits in the folder of a lost cluster, so a rule that expires objects by age takes its manifest, too. */
+static int check_predecessor(struct mending *m, struct archive *view, struct buf *inherited)
 {
-	struct repairing *m = arg;
-	struct expected_table t = { .id = id, .name = mem_str(name) };
+	bool had_backups = m->state.inherited.n > 0 &&
+	                   memmem(m->state.inherited.p, m->state.inherited.n, view->id, strlen(view->id)) != NULL;
+	struct folder_info info;
+	int code;
 
-	MEM_PUSH(m->expected, m->expected_n, t);
-	return 0;
+	m->v.has_backups = false;
+	code = verify_folder(view, &m->v);
+	if (m->v.has_backups || (code != 0 && had_backups))
+		buf_str(inherited, view->id);
+	else if (had_backups && folder_info(view, &info) == 0 && info.head.serial == 0 &&
+	         info.head.heartbeat.serial == 0)
+		return verify_record_lost_rows(&m->a, view->id, "its manifest");
+	return code == DDB_EXIT_UNAVAILABLE || had_backups ? code : 0;
 }
 
-static struct expected_table *find_expected(const struct repairing *m, uint64_t id)
+static int check_predecessors(struct mending *m)
 {
-	for (size_t k = 0; k < m->expected_n; k++)
-		if (m->expected[k].id == id)
-			return &m->expected[k];
-	return NULL;
+	struct predecessor_walk w = predecessor_walk_begin(&m->a);
+	struct buf inherited = { 0 };
+
+	m->v.reads_present = false;
+	while (predecessor_walk_next(&w))
+		w.code = check_predecessor(m, &w.view, &inherited);
+	buf_fini(&m->state.inherited);
+	m->state.inherited = inherited;
+	return predecessor_walk_end(&w);
 }
 
-static bool skip_if_unchanged(void *arg, const struct inventory *i)
+static int store_state(struct archive *a, void *arg)
 {
-	const struct repairing *m = arg;
-	struct expected_table *t = find_expected(m, i->table);
-	bool unchanged = m->changed && memo_has(m->sound, i->fingerprint, m->now);
+	const struct mending *m = arg;
 
-	if (t != NULL)
-		t->found = unchanged;
-	return unchanged;
+	if (m->renews)
+		folder_renew(a, FOLDER_NEW_PAGES);
+	return findings_put_state(a, &m->state);
 }
 
-static int repair_one(struct archive *a, void *arg, struct inventory *i)
+static int record_check(struct mending *m)
 {
-	struct repairing *m = arg;
-	enum control_plane_presence there = control_plane_table(a, i->name, i->table);
-	int code = there == CONTROL_PLANE_PRESENT ? repair_by_name(a, i->name) : 0;
-	struct expected_table *t = find_expected(m, i->table);
-	size_t lost = 0;
+	const struct faults_search *s = &m->v.search;
+	bool has_read_all = !s->has_skipped || m->state.place + s->share.some >= FINDINGS_PLACES;
 
-	if (t != NULL)
-		t->found = there != CONTROL_PLANE_GONE;
-	if (there == CONTROL_PLANE_UNKNOWN) {
-		log_err("table %s: a new snapshot needs the cluster, which does not answer", i->name);
-		code = DDB_EXIT_UNAVAILABLE;
-	}
-	if (code == 0 && m->changed && (t == NULL || t->found))
-		memo_add(m->sound, i->fingerprint, m->now + SOUND_US + i->fingerprint % SOUND_US);
-	if (code == 0 && m->backups)
-		code = repair_backups(a, &m->all_backups, i->table, true, &lost);
-	note_result(m, code == 0 && lost > 0 ? DDB_EXIT_NEGATIVE : code);
-	return 0;
+	m->state.listed = m->began;
+	m->state.missing_key = s->missing_key;
+	m->state.place = s->has_skipped ? (m->state.place + s->share.some) % FINDINGS_PLACES : 0;
+	if (has_read_all)
+		m->state.read = clock_wall_us();
+	if (has_read_all || m->state.pass_began == 0)
+		m->state.pass_began = m->began;
+	m->renews = m->began - m->state.renewed >= RENEW_US;
+	if (m->renews)
+		m->state.renewed = m->began;
+	return folder_commit(&m->a, store_state, m);
 }
 
-static int repair_archived(struct repairing *m, char *const *names, size_t n)
+/* `ddb status` and `ddb doctor` learn of the check as they do of a run of verify. */
+static void record_result(struct archive *a)
 {
-	int code = m->backups ? backup_list(&m->a, &m->all_backups) : 0;
+	struct findings_sum sum;
 
-	m->changed &= m->a.archives_all; /* a file may rot without a change of its tag */
-	if (m->changed)
-		m->sound = memo_open(&m->a, "mend-sound", m->now);
-	if (code == 0 && n == 0 && m->a.archives_all && control_plane_is_up(&m->a))
-		note_result(m, control_plane_all_tables(&m->a, expect_table, m));
+	if (findings_sum(a, &sum) == 0)
+		cron_record(a, "verify", sum.alarms > 0 ? DDB_EXIT_NEGATIVE : 0);
+	free(sum.text);
+}
+
+/* A predecessor that cannot be checked must not keep the own tables from being repaired. */
+static int check_and_repair(struct mending *m, bool changed)
+{
+	struct folder_info info;
+	int code = folder_info(&m->a, &info), mended;
+
 	if (code == 0)
-		code = inventory_visit(&m->a, names, n,
-		                       &(struct inventory_visitor){ skip_if_unchanged, repair_one, m });
-	for (size_t k = 0; k < m->expected_n; k++) {
-		struct expected_table *t = &m->expected[k];
-
-		if (code == 0 && !t->found && control_plane_table(&m->a, t->name, t->id) != CONTROL_PLANE_GONE)
-			note_result(m, repair_by_name(&m->a, t->name));
-		free(t->name);
-	}
-	free(m->expected);
-	if (m->changed)
-		memo_close(m->sound, code == 0 && n == 0);
-	records_fini(&m->all_backups);
-	return code;
-}
-
-static int repair_followed(void *arg, const char *name, uint64_t id)
-{
-	struct repairing *m = arg;
-
-	(void)id;
-	note_result(m, repair_by_name(&m->a, name));
-	return 0;
+		code = verify_folder(&m->a, &m->v);
+	if (code != 0 || m->v.is_unrecorded)
+		return code != 0 ? code : DDB_EXIT_IO;
+	mended = mend_tables(&m->a, m->v.names, m->v.n);
+	if (changed)
+		m->state.mended = info.head.serial;
+	if (m->v.n == 0 && (code = check_predecessors(m)) == 0 && (code = record_check(m)) == 0)
+		record_result(&m->a);
+	return mended != 0 ? mended : code;
 }
 
 int cmd_mend(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	struct repairing m = { .now = clock_wall_us() };
+	struct mending m = { .began = clock_wall_us() };
+	bool backups = false, changed = false, exists = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_FLAG(0, "backups", "also read every backup, and mark those that cannot be restored", &m.backups),
-		OPT_FLAG(0, "changed", "in a bucket, skip the tables whose objects are as at the last such run",
-		         &m.changed),
+		OPT_FLAG(0, "backups", "read all objects, and so check every backup", &backups),
+		OPT_FLAG(0, "changed", "in a bucket, read only the objects that are new since the last such run",
+		         &changed),
+		OPT_MS(0, "for-agent", "TIME", NULL, &m.interval_ms, 1, UINT64_MAX / 1000000),
+		OPT_MS(0, "scrub", "TIME", NULL, &m.scrub_ms, 0, UINT64_MAX / 4),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -147,19 +149,33 @@ int cmd_mend(int argc, char **argv)
 		.operands_max = -1,
 	};
 	int i = opt_parse(&usage, argc, argv), code;
+	bool for_agent = m.interval_ms > 0;
 	struct reporter *reporter;
 
-	if (m.backups && m.changed)
+	if (backups && changed)
 		opt_fail(&usage, "give one of --backups and --changed");
+	if (for_agent && o.bytes_per_s == 0)
+		o.bytes_per_s = AGENT_BYTES_PER_S;
 	code = timeline_enter(&m.a, &o);
 	reporter = code == 0 ? reporter_open(&m.a, (struct reporter_subject){ .shown = NULL }) : NULL;
-	if (code == 0 && i == argc && !m.backups && !m.a.archives_all)
-		code = control_plane_pitr_tables(&m.a, repair_followed, &m);
-	else if (code == 0)
-		code = repair_archived(&m, argv + i, (size_t)(argc - i));
-	if (code == 0 && i == argc && m.code != DDB_EXIT_UNAVAILABLE)
-		code = push_access_once(&m.a);
+	if (code == 0)
+		code = folder_exists(&m.a, &exists);
+	if (code == 0)
+		findings_get_state(&m.a, &m.state); /* if its page is lost, the check repairs the manifest */
+	m.v = (struct verify){ .search.share = backups ? (struct faults_share){ 0, 1, 1 } : choose_share(&m),
+		               .search.reads_small = m.scrub_ms > 0,
+		               .names = argv + i,
+		               .n = (size_t)(argc - i),
+		               .reads_present = !for_agent,
+		               .since = changed && m.a.dir == NULL ? m.state.mended : 0,
+		               .is_silent = for_agent };
+	m.v.is_thorough = !for_agent || m.state.place + m.v.search.share.some >= FINDINGS_PLACES;
+	if (code == 0 && (exists || i < argc))
+		code = check_and_repair(&m, changed);
+	if (code == 0 && !for_agent)
+		code = verify_need_keys(&m.a, &m.v);
+	buf_fini(&m.state.inherited);
 	reporter_close(reporter);
 	timeline_close(&m.a);
-	return code != 0 ? code : m.code;
+	return code == 0 && backups && m.v.lost_backups > 0 ? DDB_EXIT_NEGATIVE : code;
 }

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
@@ -18,6 +19,7 @@
 #include "run/control_plane.h"
 #include "run/cron.h"
 #include "timeline/timeline.h"
+#include "verify/findings.h"
 
 struct row {
 	char *name;
@@ -84,8 +86,22 @@ static uint64_t lag_us(const struct status *s, const struct row *r)
 	return s->now > r->restorable_time ? s->now - r->restorable_time : 0;
 }
 
+/* By the agent of any host, or by a run of verify on this one, which writes nothing if all is well. */
+static uint64_t last_verified(struct archive *a)
+{
+	struct findings_state state;
+	struct last_run last = { .done = 0 };
+
+	findings_get_state(a, &state);
+	buf_fini(&state.inherited);
+	if (archive_is_configured(a))
+		cron_last(a, "verify", &last);
+	return MAX(state.listed, last.done);
+}
+
 static int show_rows(struct status *s, bool json)
 {
+	uint64_t verified = last_verified(&s->a);
 	struct report report;
 
 	report_begin(&report, json);
@@ -96,7 +112,8 @@ static int show_rows(struct status *s, bool json)
 		           { "lag", REPORT_SECONDS, .number = lag_us(s, r) / 1000000, .none = r->restorable_time == 0 },
 		           { "from", REPORT_TIME, .number = r->floor },
 		           { "to", REPORT_TIME, .number = r->restorable_time },
-		           { "size", REPORT_BYTES, .number = r->bytes });
+		           { "size", REPORT_BYTES, .number = r->bytes },
+		           { "verified", REPORT_TIME, .number = verified });
 	}
 	report_sort(&report);
 	return report_end(&report);

@@ -1,6 +1,5 @@
 /* ddb-archive verify: checks the integrity of the archive. */
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +9,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cmd.h"
-#include "format/access_object.h"
 #include "format/clusters.h"
 #include "format/predecessor.h"
 #include "os/privilege.h"
@@ -55,71 +53,6 @@ static int save_state(const struct state *s)
 	return rc == 0 ? 0 : DDB_EXIT_IO;
 }
 
-struct totals {
-	pthread_mutex_t lock; /* for the counters and the resume point */
-	struct verify *all;
-};
-
-static bool is_done(void *arg, const struct inventory *i)
-{
-	const struct verify *c = ((const struct totals *)arg)->all;
-	char *dir = archive_table(c->a, i->table);
-	bool done = c->from != NULL && strncmp(dir, c->from, strlen(dir)) < 0;
-
-	free(dir);
-	return done;
-}
-
-/* Tables begin in the order of their objects, so the next run resumes at the earliest point where one has stopped. */
-static int verify_one(struct archive *own, void *arg, struct inventory *i)
-{
-	struct totals *t = arg;
-	struct verify *all = t->all, before, c;
-	int code;
-
-	pthread_mutex_lock(&t->lock);
-	c = before = *all;
-	pthread_mutex_unlock(&t->lock);
-	c.a = own;
-	c.at = NULL;
-	code = verify_table(&c, i);
-	pthread_mutex_lock(&t->lock);
-	all->objects += c.objects - before.objects;
-	all->bytes += c.bytes - before.bytes;
-	all->findings += c.findings - before.findings;
-	all->checked += c.checked - before.checked;
-	if (c.at != NULL && (all->at == NULL || strcmp(c.at, all->at) < 0)) {
-		free(all->at);
-		all->at = mem_str(c.at);
-	}
-	pthread_mutex_unlock(&t->lock);
-	free(c.at);
-	return code;
-}
-
-static int verify_tables(struct verify *c, char *const *names, size_t n)
-{
-	struct totals t = { PTHREAD_MUTEX_INITIALIZER, c };
-
-	return inventory_visit(c->a, names, n, &(struct inventory_visitor){ is_done, verify_one, &t });
-}
-
-static int verify_keys(struct verify *c)
-{
-	struct access_object k;
-	int code = access_object_get(c->a, &k);
-
-	c->objects += k.version != 0;
-	c->bytes += k.raw.n;
-	c->findings += k.damaged;
-	if (k.damaged)
-		log_err("verify: %s is damaged, so the users, roles and keys cannot be recovered; `ddb-archive mend` "
-		        "writes it again",
-		        k.name);
-	access_object_fini(&k);
-	return code;
-}
-
 /* --- folders ------------------------------------------------------------------------------------------------------ */
 
 static int by_id(const void *a, const void *b)
@@ -142,19 +75,25 @@ static int add_taken(struct archive *a, struct archive **folder, size_t *folders
 	return predecessor_walk_end(&w);
 }
 
-/* The folders ascend, so one resume point serves all. */
-static int verify_folders(struct verify *c, bool sums, char *const *tables, size_t n)
+/*
+ * The folders ascend, so one resume point serves all.  Without the key the checksums are still verified, and then the
+ * predecessors are unknown.
+ */
+static int verify_folders(struct archive *named, struct verify *v, bool sums)
 {
-	struct archive *named = c->a, *folder = mem_copy(named, sizeof *named);
+	struct archive *folder = mem_copy(named, sizeof *named);
 	size_t folders = 1;
-	int code = n > 0 || predecessor_is_view(named) ? 0 : add_taken(named, &folder, &folders);
+	int code = 0;
 
+	if (v->n == 0 && !v->is_named && folder_try_refresh(named) == REPO_OK)
+		code = add_taken(named, &folder, &folders);
 	qsort(folder, folders, sizeof *folder, by_id);
-	for (c->a = folder; c->a < folder + folders && code == 0; c->a++)
-		code = sums ? verify_checksums(c) : verify_tables(c, tables, n);
-	c->a = named;
+	for (size_t i = 0; i < folders && code == 0 && v->search.at == NULL; i++)
+		code = sums ? verify_checksums(&folder[i], v) : verify_folder(&folder[i], v);
 	free(folder);
-	return code;
+	if (v->is_unrecorded)
+		log_warn("verify: the result cannot be stored in the archive, so `ddb status` may not show it yet");
+	return code == 0 ? verify_need_keys(named, v) : code;
 }
 
 /* --- the command -------------------------------------------------------------------------------------------------- */
@@ -169,25 +108,21 @@ static char *usual_state_path(const struct archive *a)
 	return path;
 }
 
-static int run_verify(struct verify *c, struct state *s, bool sums, char *const *tables, size_t n)
+static int run_verify(struct archive *named, struct verify *v, struct state *s, bool sums)
 {
-	int code = sums || n > 0 ? 0 : verify_keys(c);
+	struct faults_search *search = &v->search;
+	int code;
 
+	search->share.first = s->turn * search->share.some;
+	search->from = s->from[0] != '\0' ? s->from : NULL;
+	code = verify_folders(named, v, sums);
 	if (code != 0)
 		return code;
-	c->turn = s->turn * c->some;
-	c->from = s->from[0] != '\0' ? s->from : NULL;
-	code = verify_folders(c, sums, tables, n);
-	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
-		return code;
-	s->turn += code == 0 && c->how == VERIFY_SAMPLE;
-	snprintf(s->from, sizeof s->from, "%s", code == DDB_EXIT_INCOMPLETE ? c->at : "");
-	if (code == DDB_EXIT_INCOMPLETE)
-		log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB; the next run resumes at %s", c->objects,
-		         c->bytes >> 20, c->at);
-	else
-		log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB", c->objects, c->bytes >> 20);
-	return code;
+	s->turn += search->at == NULL && search->share.of > 1;
+	snprintf(s->from, sizeof s->from, "%s", search->at != NULL ? search->at : "");
+	log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB%s%s", search->objects, search->bytes >> 20,
+	         search->at != NULL ? "; the next run resumes at " : "", s->from);
+	return save_state(s) != 0 ? DDB_EXIT_IO : search->at != NULL ? DDB_EXIT_INCOMPLETE : 0;
 }
 
 /* An archive that has vanished completely leaves no other finding. */
@@ -197,7 +132,7 @@ static bool has_vanished(struct archive *a)
 	uint64_t lost_at = last_commit_lost_at(a);
 
 	if (lost_at == 0)
-		return folder_refresh(a) == 0 && last_commit_lost_at(a) > 0; /* folder_refresh has logged it */
+		return folder_try_refresh(a) == REPO_OK && last_commit_lost_at(a) > 0; /* that has logged it */
 	text = last_commit_notice(a, lost_at);
 	log_err("%s", text);
 	free(text);
@@ -205,7 +140,7 @@ static bool has_vanished(struct archive *a)
 }
 
 /* "1/30" */
-static bool read_sample(const char *text, struct verify *c)
+static bool read_sample(const char *text, struct faults_share *c)
 {
 	int used = 0;
 
@@ -223,7 +158,7 @@ int cmd_verify(int argc, char **argv)
 		ARCHIVE_OPTS(o),
 		CRON_OPTS(when),
 		CLUSTERS_OPT(&cluster),
-		OPT_FLAG(0, "quick", "read only names, definitions and the ends of snapshots", &quick),
+		OPT_FLAG(0, "quick", "only compare a listing with the manifest", &quick),
 		OPT_LAST(0, "sample", "N/M", "also read N of every M objects; the next run reads others", &sample),
 		OPT_FLAG(0, "full", "read every object; the default", &full),
 		OPT_FLAG(0, "checksums", "verify only the checksums, which needs no key", &sums),
@@ -243,17 +178,17 @@ int cmd_verify(int argc, char **argv)
 	struct state state = { .turn = 0 };
 	struct cron cron = { .lock = -1 };
 	struct archive a, named;
-	struct verify c = { .a = &named,
-		            .cron = &cron,
-		            .how = quick            ? VERIFY_NAMES
-		                   : sample != NULL ? VERIFY_SAMPLE
-		                                    : VERIFY_ALL };
+	struct verify v = { .search = { &cron, { .some = !quick, .of = 1 } },
+		            .names = argv + i,
+		            .n = (size_t)(argc - i),
+		            .is_thorough = true,
+		            .is_named = cluster != NULL };
 
 	if (quick + full + sums + (sample != NULL) > 1)
 		opt_fail(&usage, "give one of --quick, --sample, --full and --checksums");
 	if (sums && i < argc)
 		opt_fail(&usage, "--checksums is for all tables");
-	if (sample != NULL && !read_sample(sample, &c))
+	if (sample != NULL && !read_sample(sample, &v.search.share))
 		opt_fail(&usage, "--sample: \"%s\" is not N/M, such as 1/30", sample);
 	clusters_check_id(&usage, cluster);
 	code = timeline_open(&a, &o);
@@ -263,18 +198,17 @@ int cmd_verify(int argc, char **argv)
 	if (code == 0)
 		code = cluster != NULL ? clusters_need_other(&named) : clusters_need_own(&a, &o);
 	if (code == 0) {
-		c.findings += has_vanished(&a);
+		v.only_reads = !archive_is_configured(&a);
+		v.findings += has_vanished(&a);
 		state.path = path != NULL ? mem_str(path) : usual_state_path(&named);
 		load_state(&state);
-		code = run_verify(&c, &state, sums, argv + i, (size_t)(argc - i));
-		if ((code == 0 || code == DDB_EXIT_INCOMPLETE) && save_state(&state) != 0)
-			code = DDB_EXIT_IO;
+		code = run_verify(&named, &v, &state, sums);
 	}
-	if (c.findings > 0)
+	if (v.findings > 0)
 		code = DDB_EXIT_NEGATIVE;
 	code = cron_end(&cron, code);
 	free(state.path);
-	free(c.at);
+	free(v.search.at);
 	timeline_close(&a);
 	return code;
 }

@@ -15,7 +15,8 @@
 #include "run/job.h"
 
 static const struct opt_command commands[] = {
-	{ "acknowledge", "accept gaps and failed backups, so that `ddb status` no longer fails", cmd_acknowledge },
+	{ "acknowledge", "accept gaps, damage and failed backups, so that `ddb status` no longer fails",
+	  cmd_acknowledge },
 	{ "adopt", "inherit the backups and earlier times of a lost cluster", cmd_adopt },
 	{ "agent", "archive continuously, and serve the API's backups and restores", cmd_agent },
 	{ "backup", "create an on-demand backup of a table", cmd_backup },

@@ -110,8 +110,11 @@ static struct bytes printable(const char *text, uint8_t copy[TROUBLE_TEXT_MAX])
 
 static char *source_of(const struct trouble *t)
 {
-	char *home = trouble_source(t->home), *source;
+	char *home, *source;
 
+	if (t->source != NULL)
+		return mem_str(t->source);
+	home = trouble_source(t->home);
 	if (t->process == NULL)
 		return home;
 	source = mem_fmt("%s of %s", t->process, home);

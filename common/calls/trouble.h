@@ -20,6 +20,7 @@ struct trouble {
 	const char *kind; /* "archive", "scrub", "keys", "link" or "router" */
 	const char *home;
 	const char *process; /* NULL, or its name, if several of the home report this kind */
+	const char *source;  /* instead of these two, if all hosts report the same trouble; else NULL */
 	uint8_t cause;       /* of the next text, as in msg_trouble */
 	/* private; zero at first */
 	bool known;          /* autoadmin may know of it */

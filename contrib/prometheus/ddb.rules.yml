@@ -136,6 +136,21 @@ groups:
           summary: "the archive cannot be written, or some times cannot be restored"
           action: "`ddb status` says why, and `ddb-archive status` how far each table lags."
 
+      - alert: DdbArchiveDamaged
+        expr: max without (process, instance) (ddb_archive_unacknowledged_losses) > 0
+        labels: { severity: page }
+        annotations:
+          summary: "objects of the archive are missing or damaged, so some backups or times cannot be restored"
+          action: "`ddb status` names them, and `ddb-archive verify --quick` lists all.  See Checking in ddb-archive(8)."
+
+      - alert: DdbArchiveUnverified
+        expr: min without (process, instance) (ddb_archive_verification_overdue) > 0
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "the archive's {{ $labels.check }} check is overdue, so damage would stay unnoticed"
+          action: "The agent's log says why.  `ddb-archive mend` runs the check now."
+
       - alert: DdbBackupFailed
         expr: ddb_autoadmin_troubles{kind="backup"} > 0
         labels: { severity: page }

@@ -88,6 +88,27 @@ tests:
       - { eval_time: 110m, alertname: DdbKeysStale }
       - { eval_time: 110m, alertname: DdbAuditLinesLost }
 
+  - name: a damaged archive, and a check that only one host takes for overdue
+    interval: 1m
+    input_series:
+      - { series: 'ddb_archive_damaged_objects{process="archive",instance="a"}', values: '3x60' }
+      - { series: 'ddb_archive_unacknowledged_losses{process="archive",instance="a"}', values: '0x9 1x19 0x30' }
+      - { series: 'ddb_archive_unacknowledged_losses{process="archive",instance="b"}', values: '0x10 1x18 0x30' }
+      - { series: 'ddb_archive_verification_overdue{process="archive",instance="a",check="listing"}', values: '1x60' }
+      - { series: 'ddb_archive_verification_overdue{process="archive",instance="b",check="listing"}', values: '0x29 1x30' }
+      - { series: 'ddb_archive_verification_overdue{process="archive",instance="a",check="reading"}', values: '0x60' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="DdbArchiveDamaged"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 40m, exp_samples: [] }
+      - expr: count by (alertname, check) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples:
+          - { labels: '{alertname="DdbArchiveUnverified",check="listing"}', value: 1 }
+
   - name: links and hosts
     interval: 1m
     input_series:

@@ -170,8 +170,10 @@ static void judge_job(struct status *s, enum process_job job, enum checks_point 
 		about.level = CHECKS_PENDING;
 		text = mem_fmt("none yet; the first is due within %s", figure_seconds(JOB_AGE_S_MAX - s->age_s).text);
 	} else {
-		text = mem_fmt("none has passed for %s; run one now, and have a timer repeat it",
-		               figure_seconds(j->done_s != PROCESS_NEVER ? j->done_s : s->age_s).text);
+		text = mem_fmt("none has passed for %s; run one now, and %s",
+		               figure_seconds(j->done_s != PROCESS_NEVER ? j->done_s : s->age_s).text,
+		               job == PROCESS_JOB_VERIFY ? "see log/archive.log for why the agent's checks do not pass"
+		                                         : "have a timer repeat it");
 	}
 	about.command = about.level == CHECKS_UNFIT ? checks_command(s, about.host, command) : NULL;
 	checks_add(s, about, "%s", text);

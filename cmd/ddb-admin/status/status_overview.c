@@ -89,18 +89,29 @@ static void tell_archive(const struct status *s, struct buf *out)
 	buf_fmt(out, ", in %s", s->cluster.archive.url != NULL ? s->cluster.archive.url : "the home");
 }
 
-static void tell_scrub(const struct status *s, struct buf *out)
+static void tell_job(const struct status *s, enum process_job job, bool is_off, struct buf *out)
 {
-	const struct status_job *j = &s->jobs[PROCESS_JOB_SCRUB];
+	const struct status_job *j = &s->jobs[job];
 
 	if (j->ran_s == PROCESS_NEVER)
-		buf_str(out, !s->all_known ? "unknown" : s->local.scrub_is_off ? "off" : "none yet");
+		buf_str(out, !s->all_known ? "unknown" : is_off ? "off" : "none yet");
 	else
 		buf_fmt(out, "%s %s ago",
 		        j->failed      ? "failed"
 		        : j->code != 0 ? "interrupted"
 		                       : "passed",
 		        figure_seconds(j->ran_s).text);
+}
+
+static void tell_verify(const struct status *s, struct buf *out)
+{
+	if (status_sum_has_archive(s))
+		tell_job(s, PROCESS_JOB_VERIFY, false, out);
+}
+
+static void tell_scrub(const struct status *s, struct buf *out)
+{
+	tell_job(s, PROCESS_JOB_SCRUB, s->local.scrub_is_off, out);
 }
 
 static void tell_regions(const struct status *s, struct buf *out)
@@ -116,10 +127,15 @@ static const struct {
 	void (*tell)(const struct status *s, struct buf *out);
 	bool in_pipe; /* the tables of a pipe lack it */
 } subjects[] = {
-	{ "requests", tell_requests, true }, { "errors", tell_errors, true },
-	{ "latency", tell_latency, true },   { "data", tell_data, false },
-	{ "archive", tell_archive, true },   { "scrub", tell_scrub, true },
-	{ "regions", tell_regions, false },  { "endpoint", status_show_endpoint, false },
+	{ "requests", tell_requests, true },
+	{ "errors", tell_errors, true },
+	{ "latency", tell_latency, true },
+	{ "data", tell_data, false },
+	{ "archive", tell_archive, true },
+	{ "verify", tell_verify, true },
+	{ "scrub", tell_scrub, true },
+	{ "regions", tell_regions, false },
+	{ "endpoint", status_show_endpoint, false },
 };
 
 /* To be freed. */

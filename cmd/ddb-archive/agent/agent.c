@@ -112,13 +112,6 @@ static void on_prune(uv_timer_t *t)
 	free(most);
 }
 
-static void on_repair(uv_timer_t *t)
-{
-	struct agent *g = t->data;
-
-	job_start(g->jobs, (const char *const[]){ "mend", "--changed", NULL });
-}
-
 static void on_keys(void *arg, enum result result, const struct msg_admin_done *m)
 {
 	struct agent *g = arg;
@@ -191,7 +184,6 @@ static void drain(void *arg)
 
 	uv_timer_stop(&g->poll);
 	uv_timer_stop(&g->prune);
-	uv_timer_stop(&g->repair);
 	health_stop(g->health);
 	job_stop_all(g->jobs);
 	g->stopped_ms = clock_ms();
@@ -238,6 +230,7 @@ static void print_agent_metrics(void *arg, struct buf *out, struct process_state
 	struct agent *g = arg;
 
 	health_print_metrics(g->health, out, state);
+	verifier_print_metrics(g->verifier, out);
 	agent_keys_print_metrics(g, out, state);
 }
 
@@ -256,14 +249,15 @@ static int serve(struct agent *g, const struct archive_options *o)
 	g->jobs = job_list_new(&g->d.loop, &(struct job_options){ SPAWN_SELF, g->options, g->at_once, JOB_RETRY_MS });
 	uv_timer_init(&g->d.loop, &g->poll);
 	uv_timer_init(&g->d.loop, &g->prune);
-	uv_timer_init(&g->d.loop, &g->repair);
 	uv_timer_init(&g->d.loop, &g->end);
-	g->poll.data = g->prune.data = g->repair.data = g->end.data = g;
+	g->poll.data = g->prune.data = g->end.data = g;
 	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
-	uv_timer_start(&g->repair, on_repair, g->repair_ms, g->repair_ms);
 	uv_timer_start(&g->poll, on_poll, FIRST_POLL_MS, POLL_MS);
-	if (open_pools(g))
-		g->health = health_open(&g->d.loop, &g->a, g->jobs, g->pool[AGENT_REQUESTS], g->autoadmin);
+	if (!open_pools(g))
+		return DDB_EXIT_IO;
+	g->verifier = verifier_new(
+		&(struct verifier_options){ &g->a, g->jobs, g->pool[AGENT_REQUESTS], g->autoadmin, &g->d.settings });
+	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->pool[AGENT_REQUESTS], g->autoadmin, g->verifier);
 	if (g->health == NULL)
 		return DDB_EXIT_IO;
 	net_on_metrics(g->d.net, print_agent_metrics, g);
@@ -297,7 +291,6 @@ static int open_and_serve(struct agent *g, const struct archive_options *wanted)
 	if (g->jobs != NULL) {
 		uv_close((uv_handle_t *)&g->poll, NULL);
 		uv_close((uv_handle_t *)&g->prune, NULL);
-		uv_close((uv_handle_t *)&g->repair, NULL);
 		uv_close((uv_handle_t *)&g->end, NULL);
 	}
 	for (size_t i = 0; i < AGENT_POOLS; i++)
@@ -314,13 +307,13 @@ int agent_run(const struct agent_options *o)
 
 	g->d = o->daemon;
 	code = daemon_open(&g->d, "ddb-archive", NET_TOOL, NULL);
-	g->repair_ms = settings_state_number(&g->d.settings, SETTING_MEND_EVERY);
 	g->at_once = settings_state_number(&g->d.settings, SETTING_ARCHIVE_JOBS);
 	g->max_bytes = settings_state_number(&g->d.settings, SETTING_ARCHIVE_BYTES);
 	if (code == 0)
 		code = open_and_serve(g, &o->archive);
 	daemon_close(&g->d);
 	health_free(g->health);
+	verifier_free(g->verifier);
 	for (size_t i = 0; i < AGENT_KINDS; i++)
 		listing_fini(&g->listing[i]);
 	job_list_free(g->jobs);

@@ -171,6 +171,7 @@ static void delete_backup(struct agent_request *q)
 
 static void cancel_job(struct agent_request *q)
 {
+	verifier_note_deletion(q->g->verifier);
 	job_cancel(q->g->jobs, (const char *const[]){ BACKUP_KIND, "--record", q->id, NULL });
 	agent_finish(q);
 }

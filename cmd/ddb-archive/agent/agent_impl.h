@@ -17,6 +17,7 @@
 #include "agent/agent.h"
 #include "agent/listing.h"
 #include "agent/pool.h"
+#include "agent/verifier.h"
 #include "daemon/daemon.h"
 #include "format/archive.h"
 #include "format/job_state.h"
@@ -59,14 +60,14 @@ struct agent {
 	struct net_peer *autoadmin;
 	struct jobs *jobs;
 	struct health *health;
+	struct verifier *verifier;
 	struct pool *pool[AGENT_POOLS];
 	struct listing listing[AGENT_KINDS];
 	struct agent_resumption resumption;
 	char host[JOB_NOTICE_HOST_BYTES];
 	size_t requests;                 /* that are not answered yet */
 	char *options[ARCHIVE_ARGS_MAX]; /* passed to every job; owned */
-	uv_timer_t poll, prune, repair;
-	uint64_t repair_ms;
+	uv_timer_t poll, prune;
 	struct agent_census {
 		struct pool_task task; /* must be the first field */
 		uint64_t due_ms;       /* UINT64_MAX: it is under way */

@@ -19,8 +19,7 @@
 #include "timeline/guard.h"
 #include "timeline/timeline.h"
 
-#define PROBE_MS 3000       /* between probes */
-#define MEND_AGAIN_MS 20000 /* after the archive has vanished; doubles each time */
+#define PROBE_MS 3000 /* between probes */
 #define ROOM_BYTES_MIN (1u << 20)
 
 struct health {
@@ -45,7 +44,7 @@ struct health {
 	struct trouble loss; /* has its own source, so that each trouble makes an event */
 	char *state;         /* that source: the directory of the notice */
 	uint64_t lost_at;    /* from last_commit_lost_at */
-	uint64_t mend_at, mend_pause_ms;
+	struct verifier *verifier;
 	struct health_pipe_message gaps;
 	struct trouble gap;
 	char *gap_source;
@@ -61,6 +60,10 @@ static void apply_message(struct health *h, const struct health_pipe_message *n,
 	}
 	if (n->event == HEALTH_PIPE_STALLED || n->event == HEALTH_PIPE_FOLLOWS) {
 		h->round = *n;
+		return;
+	}
+	if (n->event == HEALTH_PIPE_DAMAGE) {
+		verifier_hurry(h->verifier);
 		return;
 	}
 	if (n->event == HEALTH_PIPE_GAPS) {
@@ -131,23 +134,15 @@ static void start_probe(struct health *h)
 	h->probe_at = clock_ms() + PROBE_MS;
 }
 
-/* After a loss the tables are repaired, because a snapshot that was in progress may lack its first parts. */
-static void report_loss(struct health *h, uint64_t now)
+/* Emptying a bucket takes time, so objects may still vanish after the manifest. */
+static void report_loss(struct health *h)
 {
 	uint64_t before = h->lost_at;
 	char *text;
 
 	h->lost_at = last_commit_lost_at(h->a);
-	if (h->lost_at != before) {
-		h->mend_at = now;
-		h->mend_pause_ms = MEND_AGAIN_MS;
-	}
-	/* Emptying a bucket takes time, so objects may still vanish after the manifest. */
-	if (h->lost_at > 0 && now >= h->mend_at) {
-		job_start(h->jobs, (const char *const[]){ "mend", NULL });
-		h->mend_at = now + h->mend_pause_ms;
-		h->mend_pause_ms *= 2;
-	}
+	if (h->lost_at > before)
+		verifier_hurry(h->verifier);
 	text = h->lost_at > 0 ? last_commit_notice(h->a, h->lost_at) : NULL;
 	trouble_tell(&h->loss, h->autoadmin, text);
 	free(text);
@@ -227,14 +222,15 @@ static void on_tick(uv_timer_t *t)
 		pool_submit(h->pool, &h->look);
 	}
 	keep_alive(h);
-	report_loss(h, now);
+	report_loss(h);
+	verifier_tick(h->verifier);
 	report_gaps(h);
 	if (!timeline_has_changed(h->a)) /* else all jobs fail, and the agent is about to start anew */
 		report_trouble(h, now);
 }
 
 struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs, struct pool *pool,
-                           struct net_peer *autoadmin)
+                           struct net_peer *autoadmin, struct verifier *verifier)
 {
 	struct health *h = mem_new(sizeof *h);
 
@@ -244,6 +240,7 @@ struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs
 		.a = a,
 		.jobs = jobs,
 		.autoadmin = autoadmin,
+		.verifier = verifier,
 		.trouble = { .kind = "archive", .home = a->home },
 	};
 	if (!health_pipe_open(&h->pipe)) {

@@ -6,6 +6,7 @@
  * objects.  It then counts as trouble until there has been no failure for HEALTH_QUIET_MS.
  * An archive that has vanished counts as trouble for as long as its notice exists (sentinel.h).
  * So does a gap (format/gap.h), for as long as push --follow reports it, and a push --follow that makes no progress.
+ * It also drives the verifier, and passes on the signs of damage.
  * A directory may hang, so a thread of the pool looks at it.
  * A repository outside the home also has the job of timeline/keepalive.h.
  */
@@ -15,6 +16,7 @@
 #include <uv.h>
 
 #include "agent/pool.h"
+#include "agent/verifier.h"
 #include "net/net.h"
 #include "run/job.h"
 
@@ -22,7 +24,7 @@
 
 /* Call this before the agent starts any job.  Returns NULL after logging why. */
 struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs, struct pool *pool,
-                           struct net_peer *autoadmin);
+                           struct net_peer *autoadmin, struct verifier *verifier);
 void health_set_following(struct health *h, bool follows); /* whether push --follow is to run */
 void health_stop(struct health *h);                        /* it submits no more tasks */
 void health_close(struct health *h);                       /* closes the timer; NULL is fine here and below */

@@ -12,6 +12,7 @@
 #include "folder/commit.h"
 #include "folder/last_commit.h"
 #include "folder/upload.h"
+#include "format/health_pipe.h"
 #include "legacy/legacy_heartbeat.h"
 #include "repo/encrypt.h"
 
@@ -248,6 +249,8 @@ int folder_failed(const struct archive *a, enum repo_result r)
 {
 	if (r != REPO_ABSENT && r != REPO_DAMAGED)
 		return archive_failed(a, FOLDER_MANIFEST, r);
+	if (strcmp(a->id, a->timeline) == 0)
+		health_pipe_send(HEALTH_PIPE_DAMAGE, repo_why(a->repo));
 	return archive_error(a, DDB_EXIT_IO, "the manifest of the archive %s cannot be read: %s", a->id,
 	                     repo_why(a->repo));
 }

@@ -46,6 +46,14 @@ int folder_exists(const struct archive *a, bool *exists); /* does it have an obj
 /* The heartbeat of the newest commit, which needs no key.  Only repo_why tells of a failure. */
 enum repo_result folder_heartbeat(struct archive *a, struct heartbeat *out);
 
+struct folder_damage {
+	size_t objects;    /* the newest commit and the copies of its pages, as far as they are missing or unreadable */
+	size_t lost_pages; /* both copies are missing or damaged */
+};
+
+/* Refresh, read these objects from the repository, and log each that fails.  folder_renew replaces them. */
+int folder_check(struct archive *a, struct folder_damage *out);
+
 /* --- changing ----------------------------------------------------------------------------------------------------- */
 
 /*

@@ -2,6 +2,7 @@
  * folder_impl: what the files of folder.h share.
  *	folder.c          the current manifest of each folder
  *	folder_commit.c   commits
+ *	folder_check.c    reads the objects of a manifest, for verification
  */
 #ifndef ARCHIVE_FOLDER_FOLDER_IMPL_H
 #define ARCHIVE_FOLDER_FOLDER_IMPL_H

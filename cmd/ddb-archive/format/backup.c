@@ -171,7 +171,7 @@ int backup_done(struct job_state *r, uint64_t time, uint64_t finished)
 /* --- deleting and marking ----------------------------------------------------------------------------------------- */
 
 struct lost_mark {
-	const char *id;
+	const char *folder, *id;
 	struct bytes head;
 };
 
@@ -179,15 +179,15 @@ struct lost_mark {
 static int put_lost_mark(struct archive *a, void *arg)
 {
 	const struct lost_mark *m = arg;
+	struct archive of = predecessor_view(a, m->folder);
 
-	if (job_state_exists(a, LOST_KIND, m->id))
+	if (job_state_exists(a, LOST_KIND, m->id) ||
+	    rows_get(&of, NULL, BACKUP_KIND "/%s/" RECORDS_ASKED, m->id) == DDB_EXIT_NEGATIVE)
 		return 0;
-	return rows_get(a, NULL, BACKUP_KIND "/%s/" RECORDS_ASKED, m->id) == DDB_EXIT_NEGATIVE
-	               ? 0
-	               : rows_put_head(a, m->head, LOST_KIND "/%s/" RECORDS_ASKED, m->id);
+	return rows_put_head(a, m->head, LOST_KIND "/%s/" RECORDS_ASKED, m->id);
 }
 
-int backup_mark_lost(struct archive *a, const char *id, const char *why)
+int backup_mark_lost(struct archive *a, const char *folder, const char *id, const char *why)
 {
 	struct item_build b;
 	int code;
@@ -196,8 +196,7 @@ int backup_mark_lost(struct archive *a, const char *id, const char *why)
 	item_build_item(&b);
 	item_build_name(&b, BYTES_LIT("Lost")), item_build_b(&b, bytes_str(why));
 	item_build_close(&b);
-	log_warn("backup %s cannot be restored: %s", id, why);
-	code = folder_commit(a, put_lost_mark, &(struct lost_mark){ id, item_build_view(&b) });
+	code = folder_commit(a, put_lost_mark, &(struct lost_mark){ folder, id, item_build_view(&b) });
 	item_build_fini(&b);
 	return code;
 }
@@ -260,6 +259,7 @@ static int complete(struct archive *a, struct record *r, const struct record *ma
 /* id: NULL for all. */
 static int read_backups(struct archive *a, const char *id, bool deleted, struct records *out)
 {
+	struct archive own = predecessor_view(a, a->timeline);
 	struct records marks = { .n = 0 };
 	int code;
 
@@ -267,6 +267,9 @@ static int read_backups(struct archive *a, const char *id, bool deleted, struct 
 	code = records_read(a, BACKUP_KIND, id, out);
 	if (code == 0 && out->n > 0)
 		code = records_read(a, LOST_KIND, id, &marks);
+	if (code == 0 && out->n > 0 && predecessor_is_view(a))
+		code = records_read(&own, LOST_KIND, id, &marks);
+	records_sort(&marks);
 	for (size_t i = 0; i < out->n && code == 0; i++)
 		if (out->v[i].code == 0)
 			code = complete(a, &out->v[i], records_find(&marks, NULL, out->v[i].id), deleted);

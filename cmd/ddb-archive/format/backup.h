@@ -30,9 +30,9 @@ int backup_fix_time(struct job_state *r, uint64_t time, uint64_t finished);
 int backup_fixed_time(struct job_state *r, uint64_t *time, uint64_t *finished); /* reads that step */
 /*
  * Mark the backup as not restorable; its status becomes DELETED.  The mark is a separate record, which earlier versions
- * ignore.
+ * ignore.  It goes into the folder a->id, and the backup is in `folder`, which may be a predecessor.
  */
-int backup_mark_lost(struct archive *a, const char *id, const char *why);
+int backup_mark_lost(struct archive *a, const char *folder, const char *id, const char *why);
 int backup_unmark_lost(struct archive *a, const char *id); /* if it has a mark */
 int backup_delete(struct archive *a, const char *id);
 /* Build the record of ddb-protocol(5).  Returns DDB_EXIT_NEGATIVE, without logging, if there is no such backup. */

@@ -5,22 +5,17 @@
 
 #include "base/exit.h"
 #include "format/progress.h"
-#include "push/repair.h"
 #include "push/snapshot.h"
 
 #define SNAPSHOT_PACE WAIT_PACE(20, 2000) /* for the snapshot of another process */
 
-/* A plain push would hide that a snapshot has lost its end, and that backups are lost with it. */
 static int take_snapshots(struct archive *a, struct push *p)
 {
-	bool damaged = false;
 	int code;
 
-	for (size_t i = 0; i < p->location.parts; i++)
-		damaged |= repair_has_lost_snapshot(p, i);
 	progress_expect(2); /* a backup or an export reads the snapshots afterwards */
 	p->log_only = false;
-	code = damaged ? repair_table(a, p, NULL, 0) : push_stage(a, p);
+	code = push_stage(a, p);
 	p->log_only = true;
 	return code;
 }

@@ -18,13 +18,13 @@
 #include "format/predecessor.h"
 #include "pitr/history.h"
 #include "push/push.h"
-#include "push/repair.h"
 #include "restore/table_fill.h"
 #include "restore/restore_schema.h"
 #include "run/control_plane.h"
 #include "run/reporter.h"
 #include "timeline/guard.h"
 #include "timeline/timeline.h"
+#include "verify/verify.h"
 
 /* Create the table, closed to clients. */
 static int create_table(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole)
@@ -257,7 +257,6 @@ static int fill_table(struct archive *a, const char *name, const struct location
                       bool for_agent)
 {
 	struct bytes source = object_bytes(restore, "Source"), arn = object_bytes(restore, "Backup");
-	char *source_name = mem_copy(source.p, source.n), *backup = mem_copy(arn.p, arn.n), *id = strrchr(backup, '/');
 	int code = for_agent ? finalize_time(a, restore) : 0;
 	struct archive from = source_archive(a, restore);
 	bool damaged = false;
@@ -268,15 +267,10 @@ static int fill_table(struct archive *a, const char *name, const struct location
 	if (code == 0)
 		code = fill_from(a, to, restore, &damaged);
 	why = mem_str(archive_why(a, code));
-	if (damaged && id != NULL && job_state_is_id(id + 1))
-		repair_backup(a, attr_number(restore, "Table"), id + 1);
+	if (damaged && (for_agent || archive_is_configured(a)))
+		verify_restore(&from, attr_number(restore, "Table"), attr_number(restore, "Time"));
 	code = open_or_delete(a, name, &to->table, code, why);
-	if (damaged && for_agent &&
-	    control_plane_table(a, source_name, attr_number(restore, "Table")) == CONTROL_PLANE_PRESENT)
-		repair_by_name(a, source_name);
 	free(why);
-	free(backup);
-	free(source_name);
 	return code;
 }
 
@@ -290,7 +284,7 @@ static int locate_target(struct archive *a, const char *name, struct location *t
 	                     name, found == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
 }
 
-/* for_agent: the time is not final yet, and damage is to be repaired. */
+/* for_agent: the time is not final yet. */
 static int fill_locked(struct archive *a, const char *name, bool for_agent)
 {
 	struct location to;

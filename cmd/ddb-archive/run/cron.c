@@ -153,6 +153,14 @@ bool cron_last(const struct archive *a, const char *command, struct last_run *ou
 	return ok;
 }
 
+void cron_record(const struct archive *a, const char *command, int code)
+{
+	char *dir = archive_state_file(a, "");
+
+	last_run_record(dir, command, code, clock_wall_us(), &(struct last_run){ 0 });
+	free(dir);
+}
+
 int cron_end(struct cron *c, int code)
 {
 	if (c->dir == NULL)

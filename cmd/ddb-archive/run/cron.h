@@ -62,6 +62,7 @@ int cron_begin_count(struct cron *c);
 void cron_end_count(struct cron *c);
 int cron_end(struct cron *c, int code); /* records code, unless it is DDB_EXIT_BUSY, and returns it */
 
+void cron_record(const struct archive *a, const char *command, int code); /* for work that counts as such a run */
 /* The result of the command's last run.  Returns false if it never ran. */
 bool cron_last(const struct archive *a, const char *command, struct last_run *out);
 

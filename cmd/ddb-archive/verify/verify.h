@@ -1,40 +1,45 @@
 /*
- * verify: checks the integrity of a table's archive.  It finds objects that are damaged, missing, duplicated or stored
- * under a wrong name, and logs each finding as one line.
- *
- *	VERIFY_NAMES   reads definitions, the ends of snapshots and the newest segment, and checks that all other
- *	               parts and segments exist
- *	VERIFY_SAMPLE  also reads `some` of every `of` objects; the next `turn` reads others, so of/some runs read all
- *	VERIFY_ALL     reads every object
- *
- * Does not: repair anything.
+ * verify: one check of the archive.  It compares the storage with the manifest, works out what is lost, and records that.
+ * The commands verify and mend, the agent's periodic check, and jobs that meet damage differ only in what they read.
+ * See DESIGN.
+ * Does not: take snapshots (mend.h), or delete a damaged object, which an operator may still restore from a copy.
  */
 #ifndef ARCHIVE_VERIFY_VERIFY_H
 #define ARCHIVE_VERIFY_VERIFY_H
 
-#include "format/inventory.h"
-#include "run/cron.h"
-
-enum verify_how { VERIFY_ALL, VERIFY_NAMES, VERIFY_SAMPLE };
+#include "verify/faults.h"
 
 struct verify {
-	struct archive *a;
-	struct cron *cron;
-	enum verify_how how;
-	uint64_t some, of, turn;
-	const char *from; /* resume at this name; NULL: start at the beginning */
-	char *at;         /* after DDB_EXIT_INCOMPLETE: the name to resume at; owned */
-	uint64_t objects, bytes, findings;
-	uint64_t checked; /* objects that the next run need not read again */
+	/* Set by the caller, who zeroes the rest. */
+	struct faults_search search;
+	char *const *names; /* check only the tables with these n names, */
+	size_t n;
+	uint64_t table;     /* or only this one; 0: all */
+	bool reads_present; /* besides the share, read what a restore to each table's latest time needs, */
+	uint64_t since;     /* except for the objects that were uploaded before this commit, */
+	uint64_t time;      /* and what a restore to this time needs; 0: none */
+	bool is_thorough;   /* as in struct verdict_folder */
+	bool is_named;      /* check all of an inherited folder, and not only for the sake of its backups */
+	bool only_reads;    /* record nothing */
+	bool is_silent;     /* log only what is new */
+
+	uint64_t findings;     /* lines, whether they were logged or not */
+	uint64_t lost_backups; /* also those that were lost before */
+	bool has_backups;      /* some folder has a backup that the cluster lists */
+	bool is_unrecorded;    /* the result could not be stored; the reason was logged */
 };
 
-/* Returns 0 whatever it finds, DDB_EXIT_INCOMPLETE if cron_must_stop, or another exit code after logging why. */
-int verify_table(struct verify *c, struct inventory *i);
-int verify_checksums(struct verify *c); /* of all objects, without a key; returns likewise */
 /*
- * How many of the newest slots are missing.  For a continuously archived table only the sum in its struct
- * restorable_time shows that.
+ * Check the folder a->id, which may be that of another cluster.  Findings in a folder that is not the cluster's own or a
+ * predecessor's are only logged.  Returns 0 whatever it finds, or an exit code after logging why.
  */
-uint64_t verify_missing_tail(struct archive *a, const struct inventory *i);
+int verify_folder(struct archive *a, struct verify *v);
+/* After a restore to this time has failed: read what it needs, and what the present needs.  Returns likewise. */
+int verify_restore(struct archive *a, uint64_t table, uint64_t time);
+/* Record that rows of the folder's manifest are lost for good.  Returns likewise. */
+int verify_record_lost_rows(struct archive *own, const char *folder, const char *what);
+/* Fail with DDB_EXIT_REFUSED if the check has met an object whose key this host lacks. */
+int verify_need_keys(struct archive *a, const struct verify *v);
+int verify_checksums(struct archive *a, struct verify *v); /* of all objects, without a key; records nothing */
 
 #endif

@@ -104,24 +104,15 @@ TEST(tables_are_restored)
 	bench_close();
 }
 
-static int check_one(void *arg, struct inventory *i)
-{
-	struct cron cron = { .stop.fd = -1, .lock = -1 };
-	struct verify c = { .a = &bench, .cron = &cron };
-	int code = verify_table(&c, i);
-
-	*(uint64_t *)arg += 1 + 1000 * c.findings;
-	return code;
-}
-
 TEST(verify_finds_nothing_wrong_with_it)
 {
-	uint64_t tables = 0;
+	struct verify v = { .search.share = { 0, 1, 1 }, .is_thorough = true, .only_reads = true };
 
 	bench_open();
 	load(GOLDEN);
-	CHECK_INT(inventory_each(&bench, NULL, 0, check_one, &tables), 0);
-	CHECK_INT(tables, 1);
+	CHECK_INT(verify_folder(&bench, &v), 0);
+	CHECK_INT(v.findings, 0);
+	CHECK(v.search.objects > 0 && !v.search.has_skipped);
 	bench_close();
 }
 

@@ -174,11 +174,11 @@ TEST(a_deleted_backup_gets_no_step_result_or_mark)
 		create(levels[i], BACKUP_KIND, "asked");
 		host_begin(&h, levels[i], "host", BACKUP_KIND);
 		CHECK_INT(step(&h, "one"), 0);
-		CHECK_INT(backup_mark_lost(&h.a, ID, "why"), 0);
+		CHECK_INT(backup_mark_lost(&h.a, h.a.id, ID, "why"), 0);
 		CHECK_INT(backup_delete(&agent, ID), 0);
 		CHECK_INT(step(&h, "two"), DDB_EXIT_NEGATIVE);
 		CHECK_INT(finish(&h, "end"), DDB_EXIT_NEGATIVE);
-		CHECK_INT(backup_mark_lost(&h.a, ID, "why"), 0);
+		CHECK_INT(backup_mark_lost(&h.a, h.a.id, ID, "why"), 0);
 		CHECK_STR(keys_of(levels[i], BACKUP_KIND "/"), "");
 		CHECK_STR(keys_of(levels[i], "lost/"), "");
 		host_end(&h);

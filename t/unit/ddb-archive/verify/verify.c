@@ -1,217 +1,394 @@
-/* retention, verify: what prune leaves, and what of a log is missing.  t/7100-archive-commands.bats has the rest. */
-#include "t/unit/ddb-archive/archive_bench.h"
-#include "cmd/ddb-archive/verify/verify.h"
+/*
+ * verify, faults, loss, verdict, findings: what a check finds, and what it records.
+ * Partition 7 has snapshots and a log; partition 8 has one empty snapshot.  t/7205-archive-verified.bats has the agent.
+ */
+#include "t/unit/ddb-archive/folder/folder_bench.h"
 #include "cmd/ddb-archive/cmd.h"
-#include "cmd/ddb-archive/format/retention.h"
-#include "cmd/ddb-archive/format/restorable_time.h"
+#include "cmd/ddb-archive/format/backup.h"
+#include "cmd/ddb-archive/verify/findings.h"
+#include "cmd/ddb-archive/verify/verify.h"
 
-static void check_ranges(const struct retention *k, const char *wanted)
+#define LOG(first) mem_fmt(BENCH_LOG, TABLE, (uint64_t)7, (uint64_t)(first))
+#define PART(slot) mem_fmt(BENCH_SNAPSHOT "/00000000", TABLE, (uint64_t)7, (uint64_t)(slot))
+#define ALL ((struct faults_share){ 0, 1, 1 })
+#define NONE ((struct faults_share){ 0, 0, 1 })
+
+static void begin_table(void)
 {
-	struct buf b = { 0 };
-
-	for (size_t i = 0; i < k->n; i++)
-		buf_fmt(&b, "%" PRIu64 ":%" PRIu64 "-%" PRIu64 " ", k->v[i].group, k->v[i].from, k->v[i].next);
-	buf_u8(&b, 0);
-	CHECK_STR((char *)b.p, wanted);
-	buf_fini(&b);
+	put_definition(BYTES_NONE, NULL);
+	bench_group = 8;
+	put_snapshot(1, 500, NULL, 0);
+	bench_group = 7;
+	put_snapshot(1, 500, "a", 1);
 }
 
-TEST(ranges_that_touch_become_one)
+/* Segments of three slots each up to slot 18, and a second snapshot at slot 10. */
+static void put_history(void)
 {
-	struct retention k = { .n = 0 };
-
-	retention_add(&k, 7, 20, 30);
-	retention_add(&k, 8, 1, 5);
-	retention_add(&k, 7, 5, 10);
-	check_ranges(&k, "7:5-10 7:20-30 8:1-5 ");
-	CHECK(retention_of(&k, 7, 9) != NULL && retention_of(&k, 7, 10) == NULL && retention_of(&k, 8, 20) == NULL);
-	retention_add(&k, 7, 10, 20);
-	check_ranges(&k, "7:5-30 8:1-5 ");
-	retention_add(&k, 7, 25, 0);
-	retention_add(&k, 7, 100, 200);
-	check_ranges(&k, "7:5-0 8:1-5 ");
-	retention_fini(&k);
+	begin_table();
+	for (uint64_t first = 1; first < 18; first += 3)
+		put_slots(first, first + 2);
+	put_snapshot(10, 9500, "a", 9);
+	put_coverage((struct coverage){ .floor = 500, .time = 18000, .slots = 19 + 1 });
 }
 
-TEST(a_range_without_slots_still_has_its_snapshot)
+static void put_backup(const char *id, uint64_t time)
 {
-	struct retention k = { .n = 0 };
+	struct item_build b;
 
-	retention_add(&k, 7, 5, 5);
-	CHECK(retention_of(&k, 7, 5) != NULL && retention_of(&k, 7, 4) == NULL && retention_of(&k, 7, 6) == NULL);
-	retention_fini(&k);
+	item_build_init(&b);
+	bench_head(&b);
+	attr_put_str(&b, "BackupName", "nightly");
+	attr_put_u64(&b, "Time", time);
+	item_build_close(&b);
+	CHECK_INT(rows_put_head(&bench, item_build_view(&b), BACKUP_KIND "/%s/" RECORDS_ASKED, id), 0);
+	item_build_fini(&b);
 }
 
-TEST(ranges_are_read_as_they_were_written)
+static bool is_lost(const char *id)
 {
-	struct retention k = { .n = 0 }, again;
+	struct item_build b;
+	bool is;
 
-	bench_open();
-	retention_add(&k, 7, 5, 10);
-	retention_add(&k, 8, UINT64_MAX, 0);
-	CHECK_INT(retention_save(&bench, TABLE, 77, &k), 0);
-	CHECK_INT(retention_load(&bench, TABLE, 77, &again), 0);
-	check_ranges(&again, "7:5-10 8:18446744073709551615-0 ");
-	retention_fini(&k);
-	retention_fini(&again);
+	item_build_init(&b);
+	CHECK_INT(backup_get(&bench, id, false, &b), 0);
+	is = backup_why_lost(item_build_view(&b)).n > 0;
+	item_build_fini(&b);
+	return is;
+}
+
+static uint64_t check(struct faults_share share)
+{
+	struct verify v = { .search.share = share, .is_thorough = true, .is_silent = true };
+
+	CHECK_INT(verify_folder(&bench, &v), 0);
+	CHECK(!v.is_unrecorded);
+	CHECK_INT(folder_refresh(&bench), 0);
+	return v.findings;
+}
+
+/* The ranges of damage, as "3000-9500 12000- ".  Valid until the next call. */
+static const char *lost_times(void)
+{
+	static char text[200];
+	struct coverage c;
+	size_t n = 0;
+
+	text[0] = '\0';
+	CHECK_INT(tables_get(&bench, TABLE, &c), 0);
+	for (const struct coverage_range *r = c.range; r < c.range + c.ranges; r++)
+		if (r->kind == COVERAGE_DAMAGE && r->to == COVERAGE_OPEN)
+			n += (size_t)snprintf(text + n, sizeof text - n, "%" PRIu64 "- ", r->from);
+		else if (r->kind == COVERAGE_DAMAGE)
+			n += (size_t)snprintf(text + n, sizeof text - n, "%" PRIu64 "-%" PRIu64 " ", r->from, r->to);
+	coverage_fini(&c);
+	return text;
+}
+
+/* The report, or "".  Valid until the next call. */
+static const char *alarm_text(void)
+{
+	static char text[2000];
+	struct findings_sum sum;
+
+	CHECK_INT(findings_sum(&bench, &sum), 0);
+	snprintf(text, sizeof text, "%s", sum.text != NULL ? sum.text : "");
+	free(sum.text);
+	return text;
+}
+
+static int acknowledge_all(struct archive *a, void *arg)
+{
+	*(uint64_t *)arg = 0;
+	return findings_acknowledge(a, NULL, arg);
+}
+
+static void save_objects(void)
+{
+	CHECK_INT(in_folder("cp -a t ../../saved"), 0);
+}
+
+static void restore_objects(void)
+{
+	CHECK_INT(in_folder("cp -af ../../saved/. t"), 0);
+}
+
+TEST(an_intact_archive_has_no_finding_and_is_not_written)
+{
+	BENCH_IN_BOTH_FORMATS {
+		put_history();
+		put_backup("00000000000001-00000000", 5000);
+		CHECK_INT(in_folder("echo x >t/notes.txt && find . | sort >../../before"), 0);
+		CHECK_INT(check(ALL), 0);
+		CHECK_INT(in_folder("find . | sort | cmp -s - ../../before"), 0);
+	}
+}
+
+TEST(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
+{
+	BENCH_IN_BOTH_FORMATS {
+		put_history();
+		put_backup("00000000000001-00000000", 3000);
+		put_backup("00000000000002-00000000", 8000);
+		put_backup("00000000000003-00000000", 9500);
+		save_objects();
+		bench_spoil(LOG(4), true);
+		CHECK(check(NONE) > 0);
+		CHECK_STR(lost_times(), "3000-9500 ");
+		CHECK(!is_lost("00000000000001-00000000") && is_lost("00000000000002-00000000") && !is_lost("00000000000003-00000000"));
+		CHECK(strstr(alarm_text(), "table t, partition 7") && strstr(alarm_text(), "nightly (00000000000002-00000000)"));
+		restore_objects();
+		CHECK_INT(check(NONE), 0);
+		CHECK_STR(lost_times(), "");
+		CHECK_STR(alarm_text(), "");
+		CHECK(!is_lost("00000000000002-00000000"));
+	}
+}
+
+TEST(every_time_that_is_still_offered_restores_whichever_two_objects_are_damaged)
+{
+	for (unsigned pair = 0; pair < 8 * 8; pair++) {
+		struct coverage c;
+
+		if (pair / 8 > pair % 8)
+			continue;
+		bench_open_at(FORMAT_LEVEL_MANIFEST);
+		put_history();
+		for (unsigned i = 0, k = pair / 8; i < 2; i++, k = pair % 8)
+			bench_spoil(k < 6 ? LOG(1 + 3 * k) : PART(k == 6 ? 1 : 10), i == 1);
+		CHECK(check(ALL) > 0);
+		CHECK_INT(tables_get(&bench, TABLE, &c), 0);
+		log_mute(true);
+		for (uint64_t time = 500; time <= 18000; time += 500)
+			CHECK_INT(items_at(time)[0] == 'a', coverage_range_at(&c, COVERAGE_DAMAGE, time) == NULL);
+		log_mute(false);
+		coverage_fini(&c);
+		bench_close();
+	}
+}
+
+TEST(a_range_is_open_until_a_new_snapshot)
+{
+	BENCH_IN_BOTH_FORMATS {
+		put_history();
+		bench_spoil(LOG(13), true);
+		check(NONE);
+		CHECK_STR(lost_times(), "12000- ");
+		put_snapshot(19, 18500, "a", 18);
+		check(NONE);
+		CHECK_STR(lost_times(), "12000-18500 ");
+	}
+}
+
+TEST(the_newest_segment_is_missed)
+{
+	BENCH_IN_BOTH_FORMATS {
+		put_history();
+		bench_spoil(LOG(16), true);
+		CHECK(check(NONE) > 0);
+		CHECK(strstr(lost_times(), "15000- ") != NULL);
+	}
+}
+
+TEST(damage_that_only_reading_shows_is_remembered)
+{
+	BENCH_IN_BOTH_FORMATS {
+		put_history();
+		save_objects();
+		CHECK_INT(in_folder("printf XX | dd of=$(echo t/*/g/*7/snap/*a/0*) bs=1 seek=40 conv=notrunc status=none"), 0);
+		CHECK_INT(check(NONE), 0);
+		CHECK(check(ALL) > 0);
+		CHECK(check(NONE) > 0);
+		CHECK_STR(lost_times(), "9499- ");
+		restore_objects();
+		CHECK_INT(check(NONE), 0);
+		CHECK_STR(lost_times(), "");
+	}
+}
+
+TEST(shares_read_each_object_once)
+{
+	uint64_t objects = 0;
+
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	for (uint64_t first = 4; first < 4 + 9; first += 3) {
+		struct verify v = { .search.share = { first, 3, 9 } };
+
+		CHECK_INT(verify_folder(&bench, &v), 0);
+		objects += v.search.objects;
+	}
+	CHECK_INT(objects, 8);
 	bench_close();
 }
 
-static enum verify_how how;
-
-static int count(void *arg, struct inventory *i)
+TEST(an_object_that_nothing_needs_is_no_alarm)
 {
-	struct cron cron = { .stop.fd = -1, .lock = -1 };
-	struct verify c = { .a = &bench, .cron = &cron, .how = how };
-	int code = verify_table(&c, i);
-
-	*(uint64_t *)arg = c.findings;
-	return code;
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	put_coverage((struct coverage){ .floor = 9500, .time = 18000 });
+	bench_spoil(LOG(4), true);
+	CHECK_INT(check(NONE), 1);
+	CHECK_STR(lost_times(), "");
+	CHECK_STR(alarm_text(), "");
+	bench_close();
 }
 
-/* How much is found if the archive once said that it has all slots before this one. */
-static uint64_t findings(uint64_t slots)
+TEST(only_a_further_loss_is_reported_after_an_acknowledgement)
+{
+	BENCH_IN_BOTH_FORMATS {
+		uint64_t n = 0;
+
+		put_history();
+		bench_spoil(LOG(4), true);
+		check(NONE);
+		CHECK_INT(folder_commit(&bench, acknowledge_all, &n), 0);
+		CHECK_INT(n, 1);
+		bench_spoil(LOG(7), true);
+		check(NONE);
+		CHECK_STR(alarm_text(), "");
+		bench_spoil(LOG(13), true);
+		check(NONE);
+		CHECK(strstr(alarm_text(), "1 of 2 such periods") != NULL);
+	}
+}
+
+TEST(rows_that_do_not_suffice_are_a_loss)
+{
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	CHECK_INT(rows_delete(&bench, BENCH_LOG, TABLE, (uint64_t)7, (uint64_t)4), 0);
+	CHECK(check(NONE) > 0);
+	CHECK_STR(lost_times(), "3000-9500 ");
+	CHECK(strstr(alarm_text(), "the log of partition 7 is missing from slot 4 on") != NULL);
+	bench_close();
+}
+
+/* Two writers began at once, and the one that began at slot 2 ended early. */
+TEST(slots_in_an_overlapping_segment_are_not_missed)
+{
+	BENCH_IN_BOTH_FORMATS {
+		begin_table();
+		put_slots(2, 3);
+		put_slots(1, 5);
+		put_slots(6, 8);
+		put_coverage((struct coverage){ .floor = 500, .time = 8000 });
+		CHECK_INT(check(ALL), 0);
+		bench_spoil(LOG(1), true);
+		CHECK(check(ALL) > 0);
+	}
+}
+
+TEST(a_check_that_only_reads_records_nothing)
+{
+	struct verify v = { .only_reads = true, .is_silent = true };
+
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	bench_spoil(LOG(4), true);
+	CHECK_INT(in_folder("find . | sort >../../before"), 0);
+	CHECK_INT(verify_folder(&bench, &v), 0);
+	CHECK(v.findings > 0);
+	CHECK_INT(in_folder("find . | sort | cmp -s - ../../before"), 0);
+	bench_close();
+}
+
+TEST(converted_rows_get_their_heads_and_checksums)
+{
+	struct rows r;
+
+	bench_open_at(FORMAT_LEVEL_MANIFEST - 1);
+	put_history();
+	bench.cluster.level = FORMAT_LEVEL_MANIFEST;
+	CHECK_INT(folder_commit(&bench, NULL, NULL), 0);
+	CHECK_INT(check(ALL), 0);
+	for (r = rows_begin(&bench, "t/"); rows_next(&r);)
+		CHECK(r.row.head.n > 0 && (r.row.object == NULL || (r.row.sum != 0 && r.row.key_id == KEYRING_NONE)));
+	CHECK_INT(rows_end(&r), 0);
+	CHECK_INT(check(ALL), 0);
+	CHECK_STR(items_at(8000), "a=8 ");
+	bench_close();
+}
+
+TEST(the_loss_of_a_predecessors_backup_is_recorded_in_the_own_folder)
+{
+	static const char id[] = "00000000000002-00000000", own[] = "ffffffffffffffffffffffffffffffff";
+	struct archive successor;
+
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	put_backup(id, 8000);
+	save_objects();
+	bench_spoil(LOG(4), true);
+	memcpy(bench.timeline, own, sizeof own);
+	successor = bench;
+	memcpy(successor.id, own, sizeof own);
+	CHECK_INT(rows_put_head(&successor, ITEM_EMPTY, "predecessor/%s-%016x", bench.id, 18000), 0);
+	CHECK_INT(in_folder("find . | sort >../../before"), 0);
+	check(NONE);
+	CHECK(is_lost(id));
+	CHECK_INT(in_folder("find . | sort | cmp -s - ../../before"), 0);
+	restore_objects();
+	check(NONE);
+	CHECK(!is_lost(id));
+	bench_close();
+}
+
+/* --- pages -------------------------------------------------------------------------------------------------------- */
+
+static void fill_pages(void)
+{
+	static const uint8_t filler[100000];
+	struct item_build b;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT("Filler")), item_build_b(&b, (struct bytes){ filler, sizeof filler });
+	item_build_close(&b);
+	for (unsigned i = 0; i < 100 && in_folder("test -d page") != 0; i++)
+		CHECK_INT(rows_put_head(&bench, item_build_view(&b), "state/filler-%u", i), 0);
+	item_build_fini(&b);
+}
+
+/* As a new process, which has no page in its cache. */
+static uint64_t check_afresh(void)
+{
+	uint64_t findings;
+
+	folder_set_free(bench.folders);
+	bench.folders = folder_set_new();
+	log_mute(true);
+	findings = check(NONE);
+	log_mute(false);
+	return findings;
+}
+
+TEST(a_page_with_one_bad_copy_is_written_again)
+{
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	fill_pages();
+	CHECK_INT(in_folder("rm page/*-b"), 0);
+	CHECK(check_afresh() > 0);
+	CHECK_INT(check_afresh(), 0);
+	CHECK_STR(alarm_text(), "");
+	CHECK_STR(items_at(8000), "a=8 ");
+	bench_close();
+}
+
+TEST(a_page_that_has_lost_both_copies_is_given_up_and_reported)
 {
 	uint64_t n = 0;
 
-	CHECK_INT(restorable_time_put(&bench, &(struct restorable_time){ .table = TABLE, .time = 3000, .followed = true, .slots = slots }, 1), 0);
-	CHECK_INT(inventory_each(&bench, NULL, 0, count, &n), 0);
-	return n;
-}
-
-TEST(the_newest_log_of_a_table_that_is_followed_is_missed)
-{
-	struct buf list = { 0 };
-	struct chain c;
-	uint64_t others;
-
-	bench_open();
-	put_snapshot(1, 500, NULL, 0);
-	CHECK_INT(chain_load(&bench, TABLE, bench_group, &c), 0);
-	add_entries(&list, 1, 3);
-	CHECK_INT(chain_append(&bench, &c, buf_view(&list)), 0);
-	others = findings(4);                            /* this archive has no definition, for instance */
-	CHECK_INT(findings(3), others);
-	CHECK_INT(findings(5), others + 1);
-	buf_fini(&list);
-	bench_close();
-}
-
-/* Two began at once, a at slot 1 and b at 2, and b ended early: a's first segment has the slots behind b's.  Without that one they are missing. */
-TEST(slots_in_an_overlapping_segment_are_not_missed)
-{
-	static const uint64_t ranges[][2] = { { 2, 3 }, { 1, 5 }, { 6, 8 } };
-	struct chain a, b, *writer[] = { &b, &a, &a };
-	uint64_t others;
-	char *name, *group;
-
-	bench_open();
-	put_snapshot(1, 500, NULL, 0);
-	CHECK_INT(chain_load(&bench, TABLE, bench_group, &a), 0);
-	b = a;
-	b.next = b.whole = 2;
-	for (size_t i = 0; i < 3; i++) {
-		struct buf list = { 0 };
-
-		add_entries(&list, ranges[i][0], ranges[i][1]);
-		CHECK_INT(chain_append(&bench, writer[i], buf_view(&list)), 0);
-		buf_fini(&list);
-	}
-	others = findings(4);
-	group = archive_group(&bench, TABLE, bench_group);
-	name = mem_fmt("%s/log/%016x", group, 1);
-	CHECK_INT(repo_delete(bench.repo, name), REPO_OK);
-	CHECK_INT(findings(4), others + 2);              /* slots 1, and 4 to 5 */
-	free(name);
-	free(group);
-	bench_close();
-}
-
-static void delete_segment(uint64_t first)
-{
-	char *group = archive_group(&bench, TABLE, bench_group), *name = mem_fmt("%s/log/%016" PRIx64, group, first);
-
-	CHECK_INT(repo_delete(bench.repo, name), REPO_OK);
-	free(name);
-	free(group);
-}
-
-static void append(struct chain *c, uint64_t first, uint64_t last)
-{
-	struct buf list = { 0 };
-
-	add_entries(&list, first, last);
-	CHECK_INT(chain_append(&bench, c, buf_view(&list)), 0);
-	buf_fini(&list);
-}
-
-/* b began a moment after a, and both wrote a segment before they knew of each other. */
-TEST(segments_of_two_that_began_at_once_continue_each_other)
-{
-	struct chain a, b;
-	uint64_t others;
-
-	bench_open();
-	put_snapshot(1, 500, NULL, 0);
-	CHECK_INT(chain_load(&bench, TABLE, bench_group, &a), 0);
-	b = a;
-	b.next = 4;
-	append(&a, 1, 3);
-	others = findings(4);
-	append(&b, 4, 6);
-	append(&b, 7, 8);
-	CHECK_INT(findings(9), others);
-	b.next = 9;
-	b.before[0] ^= 1;
-	append(&b, 9, 9);
-	CHECK_INT(findings(10), others + 1);
-	bench_close();
-}
-
-/* 30 segments of 3 slots each. */
-TEST(of_two_segments_that_end_at_one_slot_either_may_be_continued)
-{
-	struct chain a, b;
-	uint64_t others;
-
-	bench_open();
-	put_snapshot(1, 500, NULL, 0);
-	CHECK_INT(chain_load(&bench, TABLE, bench_group, &a), 0);
-	b = a;
-	b.next = 3;
-	append(&a, 1, 8);
-	others = findings(9);
-	append(&b, 3, 5);
-	append(&b, 6, 8);
-	append(&a, 9, 9);
-	CHECK_INT(findings(10), others);
-	bench_close();
-}
-
-TEST(missing_segments_are_noticed_without_reading_all)
-{
-	uint64_t others, slots = 91;
-	struct chain c;
-
-	bench_open();
-	put_snapshot(1, 500, NULL, 0);
-	CHECK_INT(chain_load(&bench, TABLE, bench_group, &c), 0);
-	for (uint64_t first = 1; first < slots; first += 3) {
-		if (first == 31)
-			CHECK_INT(chain_load(&bench, TABLE, bench_group, &c), 0);
-		append(&c, first, first + 2);
-	}
-	CHECK_INT(c.number, 30);
-	how = VERIFY_NAMES;
-	others = findings(slots);
-	delete_segment(40);
-	CHECK_INT(findings(slots), others + 1);
-	delete_segment(43);
-	CHECK_INT(findings(slots), others + 1);          /* slots 40 to 45 */
-	delete_segment(4);
-	delete_segment(85);
-	CHECK_INT(findings(slots), others + 3);
-	how = VERIFY_ALL;
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	fill_pages();
+	CHECK_INT(in_folder("rm page/*"), 0);
+	CHECK(check_afresh() > 0);
+	check_afresh();
+	CHECK(strstr(alarm_text(), "both copies of a page") != NULL);
+	CHECK_INT(folder_commit(&bench, acknowledge_all, &n), 0);
+	CHECK_STR(alarm_text(), "");
 	bench_close();
 }
 
@@ -220,7 +397,8 @@ TEST(a_gap_is_listed_with_the_time_that_cannot_be_had)
 	struct buf list = { 0 }, out = { 0 };
 	struct chain c;
 
-	bench_open();
+	bench_open_at(0);
+	put_definition(BYTES_NONE, NULL);
 	put_snapshot(1, 500, NULL, 0);
 	CHECK_INT(chain_load(&bench, TABLE, bench_group, &c), 0);
 	add_entries(&list, 1, 3);
@@ -228,44 +406,19 @@ TEST(a_gap_is_listed_with_the_time_that_cannot_be_had)
 	CHECK_INT(chain_append_gap(&bench, &c, 10, 0), 0);
 	put_snapshot(10, 5000000, NULL, 0);
 	CHECK_INT(bench_run(cmd_list, "--gaps", "--json", &out), 0);
-	CHECK_STR((char *)out.p, "{\"table\":\"?\",\"partition\":7,\"from\":\"1970-01-01T00:00:00.003000Z\",\"to\":\"1970-01-01T00:00:05.000000Z\","
+	CHECK_STR((char *)out.p, "{\"table\":\"t\",\"partition\":7,\"from\":\"1970-01-01T00:00:00.003000Z\",\"to\":\"1970-01-01T00:00:05.000000Z\","
 		"\"from_slot\":4,\"to_slot\":9}\n");
 	buf_fini(&list);
 	buf_fini(&out);
 	bench_close();
 }
 
-/*
- * Two began at once, each with a snapshot, and b ended early.  What b has not archived is in a segment that begins before its snapshot, which is
- * the newest one: that segment must stay.
- */
-TEST(prune_keeps_what_the_newest_snapshot_needs)
-{
-	struct buf out = { 0 };
-	struct chain a, b;
-
-	bench_open();
-	bench_begins = true;
-	put_snapshot(1, 500, NULL, 0);
-	CHECK_INT(chain_load(&bench, TABLE, bench_group, &a), 0);
-	b = a;
-	b.next = b.whole = 2;
-	put_snapshot(2, 1500, "a", 1);
-	bench_begins = false;
-	append(&b, 2, 3);
-	append(&a, 1, 5);
-	append(&a, 6, 8);
-	CHECK_INT(bench_run(cmd_prune, "--keep-within=1d", "--quiet", &out), 0);
-	CHECK_STR(items_at(2000), "a=2 ");
-	CHECK_STR(items_at(5000), "a=5 ");
-	CHECK_STR(items_at(8000), "a=8 ");
-	buf_fini(&out);
-	bench_close();
-}
-
-CHECK_MAIN(X(of_two_segments_that_end_at_one_slot_either_may_be_continued)
-	   X(ranges_that_touch_become_one) X(a_range_without_slots_still_has_its_snapshot) X(ranges_are_read_as_they_were_written)
-	X(the_newest_log_of_a_table_that_is_followed_is_missed)
-	X(slots_in_an_overlapping_segment_are_not_missed)
-	X(segments_of_two_that_began_at_once_continue_each_other) X(a_gap_is_listed_with_the_time_that_cannot_be_had)
-	X(missing_segments_are_noticed_without_reading_all) X(prune_keeps_what_the_newest_snapshot_needs))
+CHECK_MAIN(X(an_intact_archive_has_no_finding_and_is_not_written)
+	X(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
+	X(every_time_that_is_still_offered_restores_whichever_two_objects_are_damaged) X(a_range_is_open_until_a_new_snapshot)
+	X(the_newest_segment_is_missed) X(damage_that_only_reading_shows_is_remembered) X(shares_read_each_object_once)
+	X(an_object_that_nothing_needs_is_no_alarm) X(only_a_further_loss_is_reported_after_an_acknowledgement)
+	X(rows_that_do_not_suffice_are_a_loss) X(slots_in_an_overlapping_segment_are_not_missed)
+	X(a_check_that_only_reads_records_nothing) X(converted_rows_get_their_heads_and_checksums)
+	X(the_loss_of_a_predecessors_backup_is_recorded_in_the_own_folder) X(a_page_with_one_bad_copy_is_written_again)
+	X(a_page_that_has_lost_both_copies_is_given_up_and_reported) X(a_gap_is_listed_with_the_time_that_cannot_be_had))

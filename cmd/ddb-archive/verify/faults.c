@@ -1,0 +1,300 @@
+#include "verify/faults.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/exit.h"
+#include "base/mem.h"
+#include "data/attr.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "folder/upload.h"
+#include "format/chain.h"
+#include "format/workers.h"
+#include "repo/encrypt.h"
+
+#define RETRY_MS 300
+#define BATCH_MAX 256           /* objects; an archive with no more than these is small, */
+#define SMALL_BYTES (64u << 20) /* unless it is larger than this */
+#define READS_AT_ONCE 16
+#define READ_FACTOR 4 /* memory for an object that is read, as a multiple of its size */
+#define LEARNED_MAX 20000
+#define CONFIRMED_MAX 64 /* after so many faults, the listing is believed without a request for each object */
+
+struct comparison {
+	struct archive *a;
+	struct faults_search *s;
+	struct faults *f;
+	struct row_list listed; /* by the objects' names; `sum` is 1 for one that is cold */
+	uint64_t listed_bytes;
+	struct row_list batch; /* the rows whose objects are to be read next */
+	uint64_t largest;
+	pthread_mutex_t lock; /* guards s and f while a batch is read */
+};
+
+void faults_fini(struct faults *f)
+{
+	row_list_fini(&f->suspects);
+	row_list_fini(&f->found);
+	row_list_fini(&f->learned);
+}
+
+struct bytes faults_why(const struct faults *f, const char *object)
+{
+	struct manifest_row fault;
+
+	return object != NULL && row_list_find(&f->found, object, &fault) ? object_bytes(fault.head, "Why")
+	                                                                  : BYTES_NONE;
+}
+
+void faults_pause(struct archive *a, unsigned failures)
+{
+	if (a->link != NULL)
+		rpc_rest(a->link, failures * RETRY_MS);
+}
+
+/* --- the listing -------------------------------------------------------------------------------------------------- */
+
+static bool add_listed(void *arg, const char *name, uint64_t bytes)
+{
+	struct comparison *c = arg;
+	struct manifest_row row = { name + strlen(c->a->id) + 1, .bytes = bytes, .sum = repo_last_is_cold(c->a->repo) };
+
+	row.object = row.key;
+	if (row_list_is_key(bytes_str(row.key)))
+		row_list_put(&c->listed, &row);
+	c->listed_bytes += bytes;
+	return true;
+}
+
+/* What a request for the object would return, as far as the listing shows. */
+static enum repo_result look_up(const struct comparison *c, const struct manifest_row *row)
+{
+	struct manifest_row listed;
+
+	if (!row_list_find(&c->listed, row->object, &listed))
+		return REPO_ABSENT;
+	return listed.sum != 0 ? REPO_COLD : listed.bytes != row->bytes ? REPO_DAMAGED : REPO_OK;
+}
+
+static void add_fault(struct comparison *c, const struct manifest_row *row, enum repo_result r, const char *why)
+{
+	char *text = mem_fmt("%s/%s %s%s", c->a->id, row->object,
+	                     r == REPO_ABSENT    ? "is missing"
+	                     : r == REPO_DAMAGED ? "is damaged"
+	                     : r == REPO_COLD    ? "is in a storage class from which it must be restored first"
+	                                         : "cannot be read: ",
+	                     r == REPO_FAILED ? why : "");
+	struct item_build b;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT("Why")), item_build_b(&b, bytes_str(text));
+	attr_put_bool(&b, "Hidden", look_up(c, row) == REPO_OK);
+	item_build_close(&b);
+	row_list_put(&c->f->found, &(struct manifest_row){ row->object, item_build_view(&b), .object = row->key });
+	item_build_fini(&b);
+	free(text);
+}
+
+/* --- reading ------------------------------------------------------------------------------------------------------ */
+
+static bool are_items(struct bytes data)
+{
+	struct cur c = cur_of(data);
+
+	while (!c.bad && !cur_done(&c))
+		c.bad = !item_check(cur_lenbytes(&c)) || c.bad;
+	return !c.bad;
+}
+
+bool faults_is_data(const char *key)
+{
+	uint64_t n[ARCHIVE_MATCH_MAX];
+
+	return archive_match(key, "t/#/g/#/log/#", n) || archive_match(key, "t/#/g/#/snap/#/%", n);
+}
+
+/* A row of format 1 has no checksum, so only the head shows whether the object was stored under a wrong name. */
+static bool has_right_contents(const char *key, struct bytes head, struct bytes data)
+{
+	uint64_t n[ARCHIVE_MATCH_MAX];
+	bool is_segment = archive_match(key, "t/#/g/#/log/#", n);
+
+	if (!is_segment && !archive_match(key, "t/#/g/#/snap/#/%", n))
+		return true;
+	if (attr_number(head, "Table") != n[0] || attr_number(head, "Group") != n[1])
+		return false;
+	if (is_segment)
+		return attr_number(head, "First") == n[2] && chain_entries_match(head, data);
+	return attr_number(head, "Slot") == n[2] && attr_number(head, "Number") == n[3] + 1 && are_items(data);
+}
+
+/* *read: the row as the object describes it; its head points into raw. */
+static enum repo_result read_once(struct archive *a, const struct manifest_row *row, struct buf *raw,
+                                  struct manifest_row *read)
+{
+	char *name = mem_fmt("%s/%s", a->id, row->object);
+	struct buf data = { 0 };
+	enum repo_result r = repo_get_stored(a->repo, name, &data);
+
+	*read = (struct manifest_row){ row->key, .object = row->object, data.n, encrypt_id_of(buf_view(&data)) };
+	buf_clear(raw);
+	if (r == REPO_OK)
+		r = repo_decrypt(a->repo, name, buf_view(&data), raw);
+	buf_clear(&data);
+	if (r == REPO_OK && (!upload_matches(row, buf_view(raw)) || !object_open(buf_view(raw), &read->head, &data) ||
+	                     !has_right_contents(row->key, read->head, buf_view(&data))))
+		r = REPO_DAMAGED;
+	if (r == REPO_OK)
+		read->sum = load_u64(object_sum(buf_view(raw)).p);
+	buf_fini(&data);
+	free(name);
+	return r;
+}
+
+static int read_object(struct archive *a, size_t i, void *arg)
+{
+	struct comparison *c = arg;
+	struct manifest_row row = row_list_at(&c->batch, i), read;
+	struct buf raw = { 0 };
+	enum repo_result r = read_once(a, &row, &raw, &read);
+	int code = 0;
+
+	for (unsigned tries = 1; tries < FAULTS_TRIES && (r == REPO_FAILED || r == REPO_DAMAGED); tries++) {
+		faults_pause(a, r == REPO_FAILED ? tries : 0);
+		r = read_once(a, &row, &raw, &read);
+	}
+	pthread_mutex_lock(&c->lock);
+	c->s->objects++;
+	c->s->bytes += read.bytes;
+	if (r == REPO_ABSENT || r == REPO_DAMAGED || r == REPO_COLD || r == REPO_FAILED) {
+		add_fault(c, &row, r, repo_why(a->repo));
+	} else if (r == REPO_NO_KEY) {
+		c->s->missing_key = read.key_id;
+	} else if (r != REPO_OK) {
+		code = archive_failed(a, row.object, r);
+	} else if (row.sum == 0 && faults_is_data(row.key) && c->f->learned.n < LEARNED_MAX) {
+		row_list_put(&c->f->learned, &read);
+	}
+	pthread_mutex_unlock(&c->lock);
+	buf_fini(&raw);
+	return code;
+}
+
+static int read_batch(struct comparison *c)
+{
+	int code = workers_run_large(c->a, c->batch.n, c->a->dir == NULL ? READS_AT_ONCE : 1, c->largest * READ_FACTOR,
+	                             read_object, c);
+
+	if (c->s->cron != NULL)
+		cron_progress(c->s->cron, "%" PRIu64 " objects, %" PRIu64 " MB", c->s->objects, c->s->bytes >> 20);
+	row_list_fini(&c->batch);
+	c->largest = 0;
+	return code;
+}
+
+/* --- choosing ----------------------------------------------------------------------------------------------------- */
+
+/* A run that is out of time still reads one batch, so that repeated runs come to an end. */
+static bool is_in_share(struct comparison *c, const struct manifest_row *row)
+{
+	struct faults_search *s = c->s;
+	char *name = mem_fmt("%s/%s", c->a->id, row->key);
+	uint64_t place = bytes_fnv(BYTES_FNV, bytes_str(name)) >> 20;
+	bool is = s->reads_small && c->listed.n <= BATCH_MAX && c->listed_bytes <= SMALL_BYTES;
+
+	is |= s->share.some > 0 && (place + s->share.of - s->share.first % s->share.of) % s->share.of < s->share.some;
+	is &= s->at == NULL && (s->from == NULL || strcmp(name, s->from) >= 0);
+	if (is && s->cron != NULL && s->objects > 0 && c->batch.n == 0 && cron_must_stop(s->cron))
+		s->at = mem_str(name);
+	free(name);
+	s->has_skipped |= !is;
+	return is && s->at == NULL;
+}
+
+/*
+ * A wrong size is always checked by reading, because an earlier version may have encrypted the object in its place.  A
+ * small object of format 1 that has left its row without a head is read to learn why.
+ */
+static int compare_row(struct comparison *c, const struct manifest_row *row)
+{
+	enum repo_result r = look_up(c, row);
+	bool is_suspect = r != REPO_OK || row_list_find(&c->f->suspects, row->object, NULL) ||
+	                  (row->head.n == 0 && !faults_is_data(row->key));
+
+	if ((r == REPO_ABSENT || r == REPO_COLD) && c->f->found.n >= CONFIRMED_MAX) {
+		add_fault(c, row, r, "");
+	} else if (row->key_id != KEYRING_UNKNOWN && !repo_has_key(c->a->repo, row->key_id) && r == REPO_OK) {
+		c->s->missing_key = row->key_id;
+	} else if (is_suspect || is_in_share(c, row)) {
+		row_list_put(&c->batch, row);
+		c->largest = MAX(c->largest, row->bytes);
+	}
+	return c->batch.n == BATCH_MAX || c->batch.n * c->largest > SMALL_BYTES ? read_batch(c) : 0;
+}
+
+/*
+ * The loop takes its manifest before the listing begins.  An object is stored before its row is committed, so the
+ * listing then has every object that has not been deleted.
+ */
+int faults_find(struct archive *a, const char *prefix, struct faults_search *s, struct faults *f)
+{
+	struct comparison c = { .a = a, .s = s, .f = f, .lock = PTHREAD_MUTEX_INITIALIZER };
+	struct rows r = rows_begin(a, "%s", prefix);
+	bool more = rows_next(&r);
+
+	if (more)
+		r.code = archive_list(a, add_listed, &c, "%s/%s", a->id, prefix);
+	repo_reload_keys(a->repo);
+	for (; more && r.code == 0; more = rows_next(&r))
+		r.code = r.row.object != NULL ? compare_row(&c, &r.row) : 0;
+	if (r.code == 0)
+		r.code = read_batch(&c);
+	row_list_fini(&c.batch);
+	row_list_fini(&c.listed);
+	return rows_end(&r);
+}
+
+/* --- afterwards --------------------------------------------------------------------------------------------------- */
+
+/* Does the row with this key still refer to this object? */
+static int has_object(struct archive *a, const char *key, const char *object, bool *has)
+{
+	struct rows r = rows_begin(a, "%s", key);
+
+	*has = rows_next(&r) && r.row.object != NULL && strcmp(r.row.object, object) == 0;
+	return rows_end(&r);
+}
+
+int faults_confirm(struct archive *a, struct faults *f)
+{
+	int code = folder_refresh(a);
+
+	for (size_t i = f->found.n; i > 0 && code == 0; i--) {
+		struct manifest_row fault = row_list_at(&f->found, i - 1);
+		bool has;
+
+		if ((code = has_object(a, fault.object, fault.key, &has)) == 0 && !has)
+			row_list_remove(&f->found, fault.key);
+	}
+	return code;
+}
+
+int faults_store_learned(struct archive *a, void *faults)
+{
+	const struct row_list *learned = &((const struct faults *)faults)->learned;
+	struct folder_info info;
+	int code = folder_info(a, &info);
+
+	for (size_t i = 0; i < learned->n && code == 0 && !info.is_legacy; i++) {
+		struct manifest_row row = row_list_at(learned, i);
+		bool has;
+
+		if ((code = has_object(a, row.key, row.object, &has)) == 0 && has)
+			code = rows_put(a, &row);
+	}
+	return code;
+}
