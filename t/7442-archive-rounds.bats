@@ -79,7 +79,7 @@ ids_of() { # TABLE
 }
 
 # bats test_tags=long
-@test "rounds: the partitions of a wide table are archived concurrently, in one commit" {
+@test "rounds: the partitions of a wide table are archived concurrently, and share their commit" {
 	flushed_tables
 	ddb create wide --key id --provisioned 1:64000
 	printf '{"id":"%s"}\n' {1..2000} | ddb put wide -
@@ -87,7 +87,7 @@ ids_of() { # TABLE
 	in_bucket push wide
 	[ "$(bucket_count '^PUT .*/snap/')" -ge 64 ]
 	[ "$(bucket_at_once /snap/)" -gt 8 ]
-	assert_equal "$(bucket_count '^PUT .*/commit/')" 1
+	assert_equal "$(bucket_count '^PUT .*/commit/')" 2 # the second has the proof across tables
 }
 
 # bats test_tags=long

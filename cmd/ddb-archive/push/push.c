@@ -42,7 +42,7 @@ uint64_t push_earliest(const struct push *p)
 	for (const struct chain *c = p->chain; c < p->chain + p->location.parts; c++) {
 		if (chain_awaits_snapshot(c))
 			return UINT64_MAX;
-		if (!chain_continues_parent(c))
+		if (c->begins || !chain_continues_parent(c))
 			time = MAX(time, c->snapshot_time);
 	}
 	return time;
