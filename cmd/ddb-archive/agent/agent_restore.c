@@ -59,6 +59,15 @@ static bool is_unanswered(int code)
 	return code == DDB_EXIT_UNAVAILABLE;
 }
 
+/* The folders from which the table has inherited times may have been pruned.  Whoever reads them finds any failure. */
+static void refresh_origins(struct archive of, uint64_t table)
+{
+	bool found = true;
+
+	for (unsigned i = 0; i < PREDECESSOR_DEPTH_MAX && found; i++)
+		found = predecessor_step_back(&of, &table, &found) == 0 && found && folder_refresh(&of) == 0;
+}
+
 static int find_table(struct agent_request *q, struct bytes name, uint64_t *table)
 {
 	char *text = mem_fmt("%.*s", BYTES_ARG(name));
@@ -66,6 +75,8 @@ static int find_table(struct agent_request *q, struct bytes name, uint64_t *tabl
 	int code = q->table == 0 ? pitr_find(q->a, text, &p) : 0;
 
 	*table = p.table.id;
+	if (code == 0)
+		refresh_origins(*q->a, *table);
 	pitr_fini(&p);
 	free(text);
 	return code;
