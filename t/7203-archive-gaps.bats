@@ -74,7 +74,7 @@ is_reported() {
 	run -0 ddb recovery tab
 	assert_output --partial 'the archive has a gap: the times between'
 	run -8 ddb-archive restore tab --print --to-time "$within"
-	assert_output --partial 'lies in a gap'
+	assert_output --partial 'in between its archive has a gap'
 	run -3 sh -c 'ddb-archive cat tab >/dev/null'
 	assert_output --regexp 'writes after 20.* are missing, because the archive has a gap'
 	ddb-archive cat tab --to-time "$before"

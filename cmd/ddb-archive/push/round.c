@@ -178,17 +178,6 @@ uint64_t round_newest(const struct round *r)
 
 /* --- committing --------------------------------------------------------------------------------------------------- */
 
-/* The caller frees proof->table. */
-static int prove_across(struct round *r, struct resolve *proof)
-{
-	*proof = (struct resolve){ .across = true };
-	for (struct round_table *t = r->tables; t != NULL; t = t->hh.next)
-		if (t->listed)
-			MEM_PUSH(proof->table, proof->tables,
-			         (struct resolve_table){ t->id, .p = t->begun && t->code == 0 ? &t->p : NULL });
-	return resolve_prove(r->a, proof);
-}
-
 static int enter_the_rest(struct archive *a, void *arg)
 {
 	struct round *r = arg;
@@ -212,14 +201,21 @@ static void note_outcome(struct round_table *t)
 /* Of a table that has failed, the partitions that were reached are committed all the same. */
 int round_commit(struct round *r)
 {
+	struct resolve proof = { .across = true };
 	struct push **v = NULL;
-	struct resolve proof;
 	size_t n = 0;
-	int code = prove_across(r, &proof);
+	int code;
 
-	for (struct round_table *t = r->tables; t != NULL; t = t->hh.next)
-		if (t->begun && t->p.outcome == 0 && (t->code == 0 || push_has_staged(&t->p)))
-			MEM_PUSH(v, n, &t->p);
+	for (struct round_table *t = r->tables; t != NULL; t = t->hh.next) {
+		struct push *p = t->begun && t->p.outcome == 0 ? &t->p : NULL;
+
+		if (p != NULL && (p->confirmed > 0 || p->due || push_has_staged(p)))
+			MEM_PUSH(v, n, p);
+		if (t->listed)
+			MEM_PUSH(proof.table, proof.tables,
+			         (struct resolve_table){ t->id, .p = t->code == 0 ? p : NULL });
+	}
+	code = resolve_prove(r->a, &proof);
 	if (code == 0 && n + r->census.n + r->access.staged.n + proof.nonces > 0)
 		code = push_commit_all(r->a, v, n, &proof, enter_the_rest, r);
 	for (struct round_table *t = r->tables; t != NULL; t = t->hh.next)
@@ -239,14 +235,8 @@ static void only_begin(struct archive *own, struct round_table *t, void *round)
 	begin_table(round, own, t);
 }
 
-static int enter_proof(struct archive *a, void *proof)
-{
-	return resolve_enter(a, proof);
-}
-
 int round_resolve_once(struct archive *a)
 {
-	struct resolve proof = { .table = NULL };
 	struct coverage *row;
 	size_t n, intents = 0;
 	struct round r;
@@ -258,12 +248,8 @@ int round_resolve_once(struct archive *a)
 	round_init(&r, a);
 	if (code == 0 && intents > 0 && control_plane_is_up(a) && list_tables(&r) == 0) {
 		round_each(&r, PUSH_AT_ONCE, only_begin, &r);
-		code = prove_across(&r, &proof);
-		if (code == 0)
-			code = folder_commit(a, enter_proof, &proof);
+		code = round_commit(&r);
 	}
-	resolve_fini(&proof);
-	free(proof.table);
 	round_fini(&r);
 	return code;
 }
