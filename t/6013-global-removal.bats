@@ -43,6 +43,16 @@ cut_link() {
 }
 
 # bats test_tags=long
+@test "removal: a replica with recovery that is dropped in its own region leaves one final backup" {
+	ddb --region $B recovery notes on
+	ddb --region $B put notes '{"id":"last"}'
+	ddb --region $B drop notes --yes
+	assert_equal "$(ddb --region $B backup --list --system --json | jq -r .BackupStatus)" AVAILABLE
+	ddb --region $B restore notes --backup --as copy
+	assert_equal "$(ids $B copy) $(ids $A notes)" 'last last'
+}
+
+# bats test_tags=long
 @test "removal: a replica whose final backup fails waits, and stays when it has become the last copy" {
 	local archive=$DDB_HOME/regions/$B/archive
 	ddb --region $B recovery notes on

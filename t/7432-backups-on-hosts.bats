@@ -18,7 +18,7 @@ is_available_at() { # HOST
 	[ "$(status_at "$1")" = AVAILABLE ]
 }
 
-@test "hosts: another host lists a pending backup, refuses the drop, and finishes the backup when its host is gone" {
+@test "hosts: another host lists a pending backup, keeps its dropped table, and finishes the backup when its host is gone" {
 	local lock
 	temp_dir
 	choose_net
@@ -33,11 +33,27 @@ is_available_at() { # HOST
 	flock "$lock"
 	at c backup tab --no-wait
 	assert_equal "$(status_at a)" CREATING
-	run -1 at a call DeleteTable '{"TableName":"tab"}'
-	assert_output --partial 'Table is being backed up: tab'
+	at a call DeleteTable '{"TableName":"tab"}'
+	assert_equal "$(at b desc tab --json | jq -r .TableStatus)" DELETING
 	at c down
 	wait_for -t 120 is_available_at b
-	at a drop tab --yes
+	wait_for refute at a desc tab
+	at b restore tab --as copy
+	assert_equal "$(at a scan copy --consistent)" '{"id":"1"}'
+}
+
+@test "hosts: the agents of three hosts make one final backup" {
+	temp_dir
+	choose_net
+	enrol a init >"$TEMP/token"
+	enrol b join --token-file "$TEMP/token"
+	enrol c join --token-file "$TEMP/token"
+	at a config set archive "dir:$TEMP/repo"
+	at a create tab --key id
+	wait_for at a recovery tab on
+	at b put tab '{"id":"1"}'
+	at c drop tab --yes
+	assert_equal "$(at a backup --list --system --json | jq -r .BackupStatus)" AVAILABLE
 	at b restore tab --as copy
 	assert_equal "$(at a scan copy --consistent)" '{"id":"1"}'
 }

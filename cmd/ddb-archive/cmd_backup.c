@@ -296,6 +296,8 @@ static int back_up_finally(struct archive *a, const char *table)
 	int code = request_backup(a, table, name, true, id);
 
 	free(name);
+	if (code == DDB_EXIT_NEGATIVE) /* another host has been faster, or the backup was abandoned */
+		return 0;
 	return code == 0 ? continue_backup(a, id, NULL, false) : code;
 }
 

@@ -33,7 +33,7 @@ struct call {
 struct conns {
 	const struct daemon *d;
 	struct outcome_sink sink;
-	struct conn autoadmin, memds;
+	struct conn autoadmin, memds, archive;
 	LIST_HEAD(, conn) nodes;
 	size_t nodes_n;
 	TAILQ_HEAD(, call) waiting;
@@ -60,6 +60,18 @@ static struct conn *node_of(struct conns *c, struct bytes addr, uint32_t incarna
 	LIST_INSERT_HEAD(&c->nodes, n, link);
 	c->nodes_n++;
 	return n;
+}
+
+/* Only the removal of a replica needs it. */
+static struct conn *archive_of(struct conns *c)
+{
+	if (c->archive.peer == NULL) {
+		char *absolute = daemon_addr(c->d, CLUSTER_ARCHIVE);
+
+		c->archive.peer = net_dial(c->d->net, absolute, NULL, NULL);
+		free(absolute);
+	}
+	return &c->archive;
 }
 
 static void free_node(struct conns *c, struct conn *n)
@@ -167,6 +179,8 @@ void conns_call(struct conns *c, const struct env_call *call, uint64_t now_ms)
 	*q = (struct call){ .c = c, .id = call->id, .deadline_ms = now_ms + call->timeout_ms, .type = call->type };
 	if (call->target == ENV_NODE)
 		q->conn = node_of(c, call->where, call->incarnation, now_ms);
+	else if (call->target == ENV_ARCHIVE)
+		q->conn = archive_of(c);
 	else
 		q->conn = call->target == ENV_MEMDS ? &c->memds : &c->autoadmin;
 	q->conn->calls++;

@@ -1,5 +1,5 @@
 /*
- * conns: the calls of the core to processes of its own region: autoadmin, memds and nodes.
+ * conns: the calls of the core to processes of its own region: autoadmin, memds, nodes and ddb-archive.
  *
  * A node is dialled when it is first needed, and hung up on when it has been unused for CONNS_UNUSED_MS.  Calls wait
  * for a connection that is being made, but only during the first CONNS_WAIT_MS that it is down: after that the core

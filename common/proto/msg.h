@@ -146,7 +146,7 @@ enum msg_global_action {
 	/* From the relay.  `body` has the Epoch of its lease; FENCED: that is over. */
 	MSG_GLOBAL_RESYNC, /* begin a resync, because `region` was put back from a copy.  Empty: one may have been */
 	MSG_GLOBAL_SYNCED, /* `region` has finished the resync whose number `body` has as Resync */
-	/* From the relay: LEFT, after a final backup.  IN_USE until that is stored.  Versions before 11 reject it. */
+	/* From the relay: LEFT, after a final backup.  IN_USE until that is stored; NOT_SUPPORTED below level 11. */
 	MSG_GLOBAL_RETIRE,
 };
 

@@ -140,7 +140,7 @@ groups:
         expr: ddb_autoadmin_troubles{kind="backup"} > 0
         labels: { severity: page }
         annotations:
-          summary: "the last backup of a table has failed, or no process works on a pending one"
+          summary: "the last backup of a table has failed, no process works on a pending one, or one delays a deletion"
           action: "`ddb status` names the table and the reason.  Make another backup, or see acknowledge in ddb-archive(8)."
 
       - alert: DdbSettingsDrift

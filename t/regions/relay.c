@@ -103,6 +103,12 @@ static void on_written(struct process *p, uint64_t id, unsigned type, struct byt
 	on_answer(p, id, type, body);
 }
 
+static void on_no_archive(struct world *w, const struct event *e)
+{
+	(void)w;
+	on_answer(e->to, e->number, 0, BYTES_NONE);
+}
+
 /* A host keeps to a router of the peer while that works. */
 static struct process *relay_of(struct process *p, struct bytes region)
 {
@@ -135,6 +141,9 @@ static void env_call(void *ctx, const struct env_call *c)
 		p->w->count.scans += m.type == MSG_global_scan;
 		call.done = m.type == MSG_global_write || m.type == MSG_global_write_ahead ? on_written : on_answer;
 		net_call(p, node_host_at(p->region, c->where), &call);
+		break;
+	case ENV_ARCHIVE:
+		world_at(p->w, p->w->now + MS, (struct event){ .happen = on_no_archive, .to = p, .number = c->id });
 		break;
 	case ENV_PEER:
 		net_call(p, relay_of(p, c->where), &call);

@@ -356,6 +356,10 @@ void edits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struc
 		reply_result(a, conn, rid, RESULT_FENCED, "another relay has the lease");
 		return;
 	}
+	if (edit->action == MSG_GLOBAL_RETIRE && a->level->current < FORMAT_LEVEL_DELETING) {
+		reply_result(a, conn, rid, RESULT_NOT_SUPPORTED, "the format level is too low");
+		return;
+	}
 	/* What changes nothing need not wait for the catalogue. */
 	r = rules_edit(&c, edit, &v);
 	if (v.overflows)

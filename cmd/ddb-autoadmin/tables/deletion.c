@@ -37,18 +37,16 @@ bool deletion_must_wait(const struct autoadmin *a, const struct autoadmin_table 
 }
 
 /*
- * Below the format level, the router makes the final backup before it sends DeleteTable.  A replica that a remote
+ * Below the format level, the router or the relay has the final backup made beforehand.  A replica that a remote
  * region has removed goes on receiving the writes of the others, so its backup waits until the relay asks for it.
  */
 bool deletion_needs_backup(const struct autoadmin *a, const struct autoadmin_table *t)
 {
 	uint64_t id = deletion_id(t);
 
-	if (id == 0 || !t->t.recovery || attr_number(t->t.definition, DELETION_SETTLED) == id)
+	if (id == 0 || !has_level(a) || !t->t.recovery || attr_number(t->t.definition, DELETION_SETTLED) == id)
 		return false;
-	if (t->global != NULL && global_self(t->global)->state == GLOBAL_DELETING)
-		return t->deletion.retired == id;
-	return has_level(a);
+	return t->global == NULL || global_self(t->global)->state != GLOBAL_DELETING || t->deletion.retired == id;
 }
 
 bool deletion_may_begin_backup(const struct autoadmin *a, const struct autoadmin_table *t)

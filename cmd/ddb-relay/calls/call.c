@@ -44,10 +44,10 @@ void call_end_all(struct call_table *t)
 		call_end(t, t->open->id, &(struct call_end){ .result = RESULT_UNAVAILABLE });
 }
 
-void call_admin(struct call_table *t, struct admin_request request, void (*done)(void *arg, const struct call_end *e),
-                void *arg)
+void call_admin(struct call_table *t, enum env_target target, struct admin_request request,
+                void (*done)(void *arg, const struct call_end *e), void *arg)
 {
-	struct env_call c = { .target = ENV_AUTOADMIN, .type = MSG_admin, .timeout_ms = ADMIN_MS };
+	struct env_call c = { .target = target, .type = MSG_admin, .timeout_ms = ADMIN_MS };
 	struct buf out = { 0 };
 
 	admin_put(&out, &request);

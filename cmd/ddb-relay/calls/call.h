@@ -25,9 +25,9 @@ void call_start(struct call_table *t, const struct env_call *c, void (*done)(voi
 void call_end(struct call_table *t, uint64_t id, const struct call_end *e); /* an unknown id is ignored */
 void call_end_all(struct call_table *t);                                    /* as if no answer had come */
 
-/* Ask the active autoadmin. */
-void call_admin(struct call_table *t, struct admin_request request, void (*done)(void *arg, const struct call_end *e),
-                void *arg);
+/* Ask the active autoadmin, or ddb-archive. */
+void call_admin(struct call_table *t, enum env_target target, struct admin_request request,
+                void (*done)(void *arg, const struct call_end *e), void *arg);
 /* autoadmin's answer.  If none came, or that of a standby, the result is UNAVAILABLE, with a text. */
 struct msg_admin_done call_admin_answer(const struct call_end *e);
 

@@ -11,6 +11,7 @@ enum env_target {
 	ENV_MEMDS,     /* any: `lookup`, answered by `route` */
 	ENV_NODE,      /* global_ask, answered by global_told */
 	ENV_PEER,      /* a router of another region: region_call, answered by region_answer */
+	ENV_ARCHIVE,   /* ddb-archive on this host: `admin`, answered by admin_done */
 };
 
 /* All views are valid only during env.call. */

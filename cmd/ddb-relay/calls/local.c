@@ -183,7 +183,7 @@ static void attempt(struct local_request *q)
 	if (q->ask == NULL)
 		refuse(q, RESULT_UNAVAILABLE, "");
 	else if (q->m.type == MSG_global_edit)
-		call_admin(q->local->calls,
+		call_admin(q->local->calls, ENV_AUTOADMIN,
 		           (struct admin_request){ ADMIN_global, .name = q->m.name, .body = q->m.body }, on_admin, q);
 	else
 		try_node(q);

@@ -122,7 +122,7 @@ static void renew(struct lease *l)
 	m.reports = buf_view(&reports);
 	l->asking = true;
 	l->renew_at = l->shared->calls->now + (changing || m.more ? CHANGING_MS : STEADY_MS);
-	call_admin(l->shared->calls, admin_relay(&m), on_synced, l);
+	call_admin(l->shared->calls, ENV_AUTOADMIN, admin_relay(&m), on_synced, l);
 	buf_fini(&reports);
 	buf_fini(&saves);
 }

@@ -57,14 +57,12 @@ static void on_moved(void *arg, const struct msg_global_told *told)
 	struct membership *m = arg;
 	struct replication *r = m->replication;
 
-	/* autoadmin itself reports a backup that is stuck. */
-	if (told->result == RESULT_IN_USE && global_is_closed(&r->global)) {
+	if (told->result == RESULT_IN_USE &&
+	    global_is_closed(&r->global)) { /* autoadmin reports a backup that is stuck */
 		retry_clear(&m->retry);
 		m->retry.at = sink_now(&r->sink) + HELD_MS;
-	} else if (told->result == RESULT_NOT_SUPPORTED && m->state == GLOBAL_DELETING) {
-		retry_fail(&m->retry, sink_now(&r->sink),
-		           "the replica needs a final backup, so it is not deleted until the active autoadmin is "
-		           "upgraded");
+	} else if (told->result == RESULT_NOT_SUPPORTED && m->state == GLOBAL_DELETING && !m->backs_up) {
+		m->backs_up = true;
 	} else { /* after a success the state changes, or the table goes, and nothing is repeated */
 		retry_refused(&m->retry, sink_now(&r->sink), "cannot change the state of the replica in",
 		              r->global.region, told);
@@ -191,8 +189,8 @@ static bool may_delete(const struct membership *m)
 
 /*
  * The first round finds the time of the last write: a group answers it only once it is closed, and without locks.  The
- * second moves all groups beyond that time, so that watermarks follow.  An autoadmin before version 11 would delete a
- * removed replica without its final backup, so that case has an action which such an autoadmin rejects.
+ * second moves all groups beyond that time, so that watermarks follow.  The final backup of a DROPPED replica
+ * does not depend on the relay.
  */
 static void leave(struct membership *m)
 {
@@ -206,8 +204,10 @@ static void leave(struct membership *m)
 	}
 	if (m->state != GLOBAL_DETACHING && !may_delete(m))
 		return;
-	move_on(m, m->state == GLOBAL_DELETING && m->replication->sink.table.recovery ? MSG_GLOBAL_RETIRE
-	                                                                              : MSG_GLOBAL_LEFT);
+	if (m->state == GLOBAL_DELETING && m->replication->sink.table.recovery && !m->backs_up)
+		move_on(m, MSG_GLOBAL_RETIRE);
+	else if (m->state != GLOBAL_DELETING || final_backup_step(&m->backup))
+		move_on(m, MSG_GLOBAL_LEFT);
 }
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
@@ -216,11 +216,13 @@ void membership_init(struct membership *m, struct replication *r)
 {
 	*m = (struct membership){ .replication = r, .state = GLOBAL_GONE, .ask = { .done = on_moved, .arg = m } };
 	round_init(&m->round, &r->sink);
+	final_backup_init(&m->backup, &r->sink);
 }
 
 void membership_fini(struct membership *m)
 {
 	round_fini(&m->round);
+	final_backup_fini(&m->backup);
 	ask_cancel(&m->ask);
 	retry_clear(&m->retry);
 }
@@ -233,6 +235,7 @@ static void enter_state(struct membership *m, enum global_state state)
 	m->state = state;
 	m->since = sink_now(sink);
 	m->rounds = 0;
+	m->backs_up = false;
 	retry_clear(&m->retry);
 	/* Tables spread over the interval, and a relay that is restarted often still has rounds. */
 	m->round_at = m->since + bytes_fnv(BYTES_FNV + m->since, sink->table.name) % every;
@@ -260,5 +263,7 @@ const char *membership_trouble(const struct membership *m)
 	uint64_t now = sink_now(&m->replication->sink);
 	const char *why = retry_trouble(&m->round.retry, now);
 
+	if (why == NULL)
+		why = retry_trouble(&m->backup.retry, now);
 	return why != NULL ? why : retry_trouble(&m->retry, now);
 }

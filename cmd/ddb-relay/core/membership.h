@@ -5,6 +5,7 @@
 #ifndef RELAY_CORE_MEMBERSHIP_H
 #define RELAY_CORE_MEMBERSHIP_H
 
+#include "core/final_backup.h"
 #include "data/global.h"
 #include "links/round.h"
 
@@ -19,6 +20,8 @@ struct membership {
 	uint64_t round_at;                /* of the next one for the horizon */
 	uint64_t horizon;                 /* for the groups */
 	uint64_t candidate, confirmed_by; /* the next one, which holds when all watermarks are beyond the second time */
+	bool backs_up;                    /* autoadmin has rejected RETIRE, so the relay has the final backup made */
+	struct final_backup backup;
 	struct ask ask;
 	struct retry retry;
 };

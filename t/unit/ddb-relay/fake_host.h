@@ -53,7 +53,11 @@ static struct fake {
 	bool released;
 	unsigned edits[MSG_GLOBAL_RETIRE + 1];
 	bool recovery;
-	enum result held; /* the result of LEFT and RETIRE */
+	enum result retire; /* the result of RETIRE */
+	/* ddb-archive */
+	const char *backup; /* the status of every backup; NULL: it does not answer */
+	bool pending;       /* a user's backup is */
+	unsigned created, discarded;
 	/* the nodes 1, 2 and 3; 2 leads */
 	uint64_t has[256];    /* the time of each key's version */
 	uint8_t outcome[256]; /* if not APPLIED, the key's rows get this */
@@ -147,16 +151,14 @@ static inline void fake_sync(struct bytes body, struct buf *out)
 	buf_fini(&tables);
 }
 
-static inline enum result fake_edit(struct bytes body, struct buf *out)
+static inline void fake_edit(struct bytes body, struct buf *out)
 {
 	struct msg_global_edit m;
 	bool ok = msg_get_global_edit(body, &m, MSG_VERSION);
 
 	assert(ok);
 	fake.edits[m.action]++;
-	if ((m.action == MSG_GLOBAL_LEFT || m.action == MSG_GLOBAL_RETIRE) && fake.held != RESULT_OK)
-		return fake.held;
-	if (m.action == MSG_GLOBAL_READY || m.action == MSG_GLOBAL_LEFT || m.action == MSG_GLOBAL_RETIRE)
+	if (m.action == MSG_GLOBAL_READY || m.action == MSG_GLOBAL_LEFT || (m.action == MSG_GLOBAL_RETIRE && fake.retire == RESULT_OK))
 		fake_member("us", m.action == MSG_GLOBAL_READY ? GLOBAL_ACTIVE : GLOBAL_GONE);
 	if (m.action == MSG_GLOBAL_SYNCED) {
 		fake.global.member[global_member(&fake.global, m.region) - fake.global.member].synced = fake.global.resync;
@@ -166,22 +168,42 @@ static inline enum result fake_edit(struct bytes body, struct buf *out)
 		fake_member(bytes_is(m.region, "eu") ? "eu" : "ap", GLOBAL_GONE);
 	msg_put_global_state(out, &(struct msg_global_state){ fake_definition(&fake.global, "us"), buf_view(&fake.progress) },
 	                     MSG_VERSION);
-	return RESULT_OK;
 }
 
 static inline unsigned fake_admin(const struct env_call *c, struct buf *out)
 {
 	struct buf body = { 0 };
-	enum result result = RESULT_OK;
+	unsigned retired = fake.edits[MSG_GLOBAL_RETIRE];
 	struct msg_admin m;
 
 	msg_get_admin(c->body, &m, MSG_VERSION);
-	if (bytes_is(m.verb, "relay"))
-		fake_sync(m.body, &body);
+	if (bytes_is(m.verb, "describe"))
+		buf_bytes(&body, fake_definition(&fake.global, "us"));
 	else
-		result = fake_edit(m.body, &body);
-	msg_put_admin_done(out, &(struct msg_admin_done){ .result = (uint16_t)result, .body = buf_view(&body) }, MSG_VERSION);
+		(bytes_is(m.verb, "relay") ? fake_sync : fake_edit)(m.body, &body);
+	msg_put_admin_done(out, &(struct msg_admin_done){ .result = fake.edits[MSG_GLOBAL_RETIRE] > retired ? fake.retire : RESULT_OK,
+	                                                 .body = buf_view(&body) }, MSG_VERSION);
 	buf_fini(&body);
+	return MSG_admin_done;
+}
+
+static inline unsigned fake_archive(const struct env_call *c, struct buf *out)
+{
+	struct item_build *b = &fake.build;
+	struct msg_admin m;
+
+	if (fake.backup == NULL || !msg_get_admin(c->body, &m, MSG_VERSION))
+		return 0;
+	fake.created += bytes_is(m.verb, "backup-create");
+	fake.discarded += bytes_is(m.verb, "backup-delete");
+	item_build_reset(b);
+	item_build_item(b);
+	item_build_name(b, BYTES_LIT("Status")), item_build_s(b, bytes_str(fake.backup));
+	if (bytes_is(bytes_str(fake.backup), "DELETED"))
+		item_build_name(b, BYTES_LIT("Lost")), item_build_s(b, BYTES_LIT("no space"));
+	item_build_close(b);
+	msg_put_admin_done(out, &(struct msg_admin_done){ .result = fake.pending ? RESULT_BACKUP_IN_USE : RESULT_OK, .body = item_build_view(b) },
+	                   MSG_VERSION);
 	return MSG_admin_done;
 }
 
@@ -421,7 +443,7 @@ static inline uint64_t fake_wall_us(void *ctx)
 /* False: drop them, as when the process dies. */
 static inline void fake_end_calls(bool answer)
 {
-	static unsigned (*const of[])(const struct env_call *, struct buf *) = { fake_admin, fake_memds, fake_node, fake_peer };
+	static unsigned (*const of[])(const struct env_call *, struct buf *) = { fake_admin, fake_memds, fake_node, fake_peer, fake_archive };
 
 	for (size_t i = 0; i < fake.ncalls; i++) {
 		struct env_call c = fake.call[i];

@@ -219,7 +219,6 @@ TEST(a_table_of_the_same_name_gets_a_final_backup_of_its_own)
 	region_stop(&r);
 }
 
-/* These regions are below the format level. */
 TEST(a_removed_replica_leaves_after_the_final_backup_that_its_relay_asks_for)
 {
 	struct region r[2], *b = &r[1];
@@ -228,6 +227,8 @@ TEST(a_removed_replica_leaves_after_the_final_backup_that_its_relay_asks_for)
 	tell(b, "update", RECOVERY);
 	CHECK_INT(region_edit(&r[0], MSG_GLOBAL_DELETE, "b", "{}"), RESULT_OK);
 	region_tell(&r[0], b);
+	CHECK_INT(region_edit(b, MSG_GLOBAL_RETIRE, "", "{}"), RESULT_NOT_SUPPORTED);
+	raise_level(b);
 	close_groups(b);
 	CHECK(!is_offered(b));
 	CHECK(region_edit(b, MSG_GLOBAL_RETIRE, "", "{}") == RESULT_IN_USE && region_said(b, "its final backup"));

@@ -238,6 +238,7 @@ static void begin_leaving(bool recovery)
 	begin_following();
 	eu->watermark = 1000;
 	fake.recovery = recovery;
+	fake.retire = RESULT_NOT_SUPPORTED; /* as below format level 11 */
 	fake_member("us", GLOBAL_DELETING);
 }
 
@@ -267,24 +268,39 @@ static bool is_gone_within(uint64_t ms)
 	return global_self(&fake.global)->state == GLOBAL_GONE;
 }
 
-TEST(a_replica_with_recovery_asks_for_its_final_backup_and_waits_without_an_alarm)
+TEST(a_replica_leaves_its_final_backup_to_autoadmin_and_waits_without_an_alarm)
 {
 	begin_leaving(true);
-	fake.held = RESULT_IN_USE;
+	fake.backup = "AVAILABLE";
+	fake.retire = RESULT_IN_USE;
 	CHECK(!is_gone_within(10000) && fake.edits[MSG_GLOBAL_RETIRE] > 0 && !reports_failure("the replica"));
-	fake.held = RESULT_OK;
-	CHECK(is_gone_within(1000) && fake.edits[MSG_GLOBAL_LEFT] == 0);
+	fake.retire = RESULT_OK;
+	CHECK(is_gone_within(1000) && fake.edits[MSG_GLOBAL_LEFT] == 0 && fake.created == 0);
 	fake_end();
 }
 
-TEST(beside_an_earlier_autoadmin_a_replica_leaves_only_when_its_recovery_is_turned_off)
+TEST(a_replica_waits_for_the_backups_of_users_and_for_a_final_one_that_works)
 {
 	begin_leaving(true);
-	fake.held = RESULT_NOT_SUPPORTED;
-	CHECK(!leaves_within(5000) && reports_failure("until the active autoadmin is upgraded"));
+	fake.backup = "CREATING";
+	fake.pending = true;
+	CHECK(!leaves_within(5000) && fake.created == 0);
+	fake.pending = false;
+	CHECK(!leaves_within(5000) && fake.created == 1);
+	fake.backup = "DELETED";
+	CHECK(!leaves_within(5000) && fake.discarded == 1 && reports_failure("final backup fails: no space"));
+	fake.backup = "AVAILABLE";
+	CHECK(leaves_within(10000) && fake.created == 2);
+	fake_end();
+}
+
+TEST(without_an_archive_a_replica_leaves_when_its_recovery_is_turned_off)
+{
+	begin_leaving(true);
+	CHECK(!leaves_within(5000) && reports_failure("ddb-archive does not answer"));
 	fake.recovery = false;
 	fake.version++;
-	CHECK(leaves_within(2000));
+	CHECK(leaves_within(1000));
 	fake_end();
 }
 
@@ -398,7 +414,8 @@ CHECK_MAIN(X(a_copy_keeps_every_old_item_that_the_peer_lacks)
            X(a_new_replica_fills_when_all_peers_know_it_and_is_ready_beyond_their_times)
            X(a_replica_leaves_when_its_peers_have_its_last_write)
            X(a_replica_relies_on_a_removed_peer_only_if_that_says_it_is_the_last)
-           X(a_replica_with_recovery_asks_for_its_final_backup_and_waits_without_an_alarm)
-           X(beside_an_earlier_autoadmin_a_replica_leaves_only_when_its_recovery_is_turned_off)
+           X(a_replica_leaves_its_final_backup_to_autoadmin_and_waits_without_an_alarm)
+           X(a_replica_waits_for_the_backups_of_users_and_for_a_final_one_that_works)
+           X(without_an_archive_a_replica_leaves_when_its_recovery_is_turned_off)
            X(a_peer_is_given_up_only_if_it_was_leaving_or_cannot_be_created)
            X(a_relay_that_stops_saves_and_releases_and_a_standby_pulls_nothing))
