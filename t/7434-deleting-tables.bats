@@ -191,3 +191,32 @@ write_until_rejected() { # PREFIX
 	is_gone
 	final_backup_has '{"id":"1"}'
 }
+
+# bats test_tags=long
+@test "deleting: a cluster below level 11 leaves final backups too, and has the state once its upgrade is finished" {
+	cluster_start --replicas 1 --format-level 10
+	begin
+	delete_table
+	is_gone
+	final_backup_has '{"id":"1"}'
+	ddb upgrade finish
+	begin
+	stall_backups
+	wait_for ddb drop tab --yes --no-wait
+	is_deleting
+	resume_backups
+	wait_for is_gone
+}
+
+# bats test_tags=long
+@test "deleting: a split that is under way loses no item of the final backup" {
+	DDB_FAULT=autoadmin.split.noted:delay=1s cluster_start --replicas 1
+	begin
+	seq 2 200 | sed 's/.*/{"id":"&"}/' | ddb load tab
+	ddb split tab 3>&- &
+	wait_for grep 'fault autoadmin.split.noted' "$DDB_HOME/log/autoadmin.log"
+	ddb drop tab --yes
+	wait $! || : # the table may go before the split ends
+	mapfile -t items < <(seq 200 | sed 's/.*/{"id":"&"}/' | sort)
+	final_backup_has "${items[@]}"
+}
