@@ -179,17 +179,32 @@ moves_between_versions() {
 	moves_between_versions
 }
 
+note_time() {
+	sort written >"written-at-$(date +%s%6N)"
+}
+
 deploys_there_and_back() {
+	local file
 	expect_faults
 	start "$OLD" "$OLD"
 	begin_work
+	note_time
 	ddb deploy --watch 0 "$NEW"
 	write upgraded
+	note_time
 	ddb deploy --watch 0 "$OLD"
 	write back
+	note_time
 	"$OLD/ddb" deploy --watch 0 "$NEW"
 	nothing_is_lost
+	note_time
 	wait_for ddb upgrade finish
+	write finished
+	note_time
+	for file in written-at-*; do
+		ddb-archive restore notes --print --to-time "${file##*-}" | jq -r .id.S | sort | diff "$file" -
+	done
+	assert_no_output ddb-archive list --gaps notes
 	run -2 ddb deploy --watch 0 "$OLD"
 	assert_output --partial 'cannot read'
 }
