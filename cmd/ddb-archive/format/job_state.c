@@ -105,17 +105,6 @@ int job_state_get(struct archive *a, const char *kind, const char *id, struct it
 	return code;
 }
 
-int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, const char *id), void *arg)
-{
-	struct records all = { .n = 0 };
-	int code = records_read(a, kind, NULL, &all);
-
-	for (size_t i = 0; code == 0 && i < all.n && each(arg, all.v[i].id); i++)
-		;
-	records_fini(&all);
-	return code;
-}
-
 int job_state_purge(struct archive *a, const char *kind, const char *id)
 {
 	return rows_delete_all(a, "%s/%s/", kind, id);

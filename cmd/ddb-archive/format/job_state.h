@@ -26,8 +26,6 @@ bool job_state_exists(struct archive *a, const char *kind, const char *id);
  * record.
  */
 int job_state_get(struct archive *a, const char *kind, const char *id, struct item_build *out);
-/* Call each for all ids, oldest first, until it returns false. */
-int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, const char *id), void *arg);
 
 int job_state_purge(struct archive *a, const char *kind, const char *id); /* deletes its rows, not the job's output */
 
