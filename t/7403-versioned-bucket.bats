@@ -114,7 +114,9 @@ stored() { # PATTERN: how many versions have such a key
 	ddb create pruned --key id
 	ddb put pruned '{"id":"1"}'
 	ddb-archive push pruned
-	ddb put pruned '{"id":"2"}'
+	ddb update pruned 1 --set v=1
+	ddb-archive push pruned
+	ddb update pruned 1 --set v=2
 	ddb-archive snapshot pruned
 	ddb down
 	first=$PREFIX/$(ddb-archive prune --dry-run --keep-within 1ms pruned | grep -m 1 /snap/)
@@ -132,5 +134,5 @@ stored() { # PATTERN: how many versions have such a key
 	run -1 stored "^$first"
 	assert_equal "$(marked | grep -v /_tmp/)" "$table/notes"
 	run -0 ddb-archive verify pruned
-	assert_equal "$(ddb-archive restore pruned --offline --print | wc -l)" 2
+	assert_equal "$(ddb-archive restore pruned --offline --print | jq -r .v.N)" 2
 }

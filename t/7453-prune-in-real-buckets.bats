@@ -113,7 +113,7 @@ frees_a_full_bucket() {
 	assert_equal "$(parts)" 2
 	: >"$FAKE/lists"
 	run -0 routine_prune
-	assert_no_output awk '$1 > 0' "$FAKE/lists"
+	refute grep -v '^0 ' "$FAKE/lists"
 	assert_equal "$(round_of)" 3
 	wait_for ddb status
 }

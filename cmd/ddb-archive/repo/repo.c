@@ -496,7 +496,10 @@ enum repo_result repo_erase(struct repo *r, const char *name)
 {
 	enum repo_result result = r->kind->delete(r, name);
 
-	return result == REPO_OK && r->marked ? r->kind->purge(r, name) : result;
+	/* Ceph adds no second delete marker, so its response hides the versions that a killed process has left. */
+	if (r->marked)
+		r->shared->is_versioned = true;
+	return result == REPO_OK && r->shared->is_versioned ? r->kind->purge(r, name) : result;
 }
 
 enum repo_result repo_delete(struct repo *r, const char *name)

@@ -24,6 +24,7 @@ struct repo_shared {
 	char *fence, *folder;
 	bool is_fork;
 	struct repo_finding unfenced, unencrypted, server_tested;
+	_Atomic bool is_versioned;        /* a delete has created a delete marker */
 	_Atomic enum repo_result full_as; /* repo_general of the last REPO_FULL; set by the drivers */
 	pthread_mutex_t lock;             /* guards what follows */
 	struct repo *idle;
