@@ -10,7 +10,6 @@
 #include "cmd/ddb-archive/format/predecessor.h"
 #include "cmd/ddb-archive/format/segment.h"
 #include "cmd/ddb-archive/keys/key_usage.h"
-#include "cmd/ddb-archive/run/memo.h"
 
 /* The name of a gap's record is its content. */
 static void try_as_name(const uint8_t *data, size_t n)
@@ -59,7 +58,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	assert(EVP_Digest(data, n, sum, NULL, EVP_sha256(), NULL) == 1);
 	buf_put(&raw, sum, OBJECT_SUM_BYTES);
 	try_as_count(buf_view(&raw));
-	memo_free(memo_new(buf_view(&raw), UINT64_MAX));
 	if (object_open(buf_view(&raw), &head, &inside)) {
 		struct item_iter it = item_iter(head);
 		struct bytes name;

@@ -23,7 +23,7 @@ struct backup_request {
  * DDB_EXIT_NEGATIVE: the table is gone.
  */
 int backup_create(struct archive *a, const struct backup_request *q, char id[JOB_STATE_ID_MAX], struct item_build *out);
-/* Record that the archive is complete up to `time`.  finished: as in struct retention_backup. */
+/* Record that the archive is complete up to `time`.  The entries up to `finished` release the locks held then. */
 int backup_done(struct job_state *r, uint64_t time, uint64_t finished);
 /* Record the same as the only step of a backup that is still to be read. */
 int backup_fix_time(struct job_state *r, uint64_t time, uint64_t finished);
