@@ -167,7 +167,10 @@ static int choose_time(struct restore *r, const char *text)
 	struct buf end = { 0 };
 	int code = r->inexact ? 0 : history_check(&r->a, c, r->pitr.table.name, COVERAGE_CLOCK, r->time);
 
-	if (r->time == 0 && r->pitr.restorable_time < c->time && history_latest(c) < c->time)
+	/* The archive has had these writes, so leaving them out needs an explicit time. */
+	if (code == 0 && r->time == 0 && r->pitr.restorable_time < c->time)
+		code = history_check(&r->a, c, r->pitr.table.name, COVERAGE_DAMAGE, c->time);
+	if (code == 0 && r->time == 0 && r->pitr.restorable_time < c->time && history_latest(c) < c->time)
 		log_warn("table %.*s: its last writes cannot be restored; see `ddb-archive list --gaps`",
 		         BYTES_ARG(r->pitr.table.name));
 	if (r->time == 0)
