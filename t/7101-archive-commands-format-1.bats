@@ -32,6 +32,9 @@ setup() {
 	run -1 ddb-archive verify
 	assert_output --partial 'there is no snapshot'
 	rm -r "$table/floor" "$table/reach"
+	run -1 ddb-archive verify
+	assert_output --partial '1 backup is lost'
+	rm -r "$BASE/../backup"
 	run -0 ddb-archive verify
 	assert_output ''
 }

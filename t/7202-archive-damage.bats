@@ -183,7 +183,7 @@ unreadable() { # FILE
 	pid=$!
 	wait_for grep 'fault mend.snapshot' "$BATS_TEST_TMPDIR/log"
 	ddb put busy '{"id":"1","v":1}'
-	run -1 ddb-archive restore busy --print          # it appends a segment, and takes no lock, as the agent does
+	run -8 ddb-archive restore busy --print          # it appends a segment, and takes no lock, as the agent does
 	wait "$pid"
 	has_gap
 	restores "$(ddb backup busy)" 1
@@ -196,23 +196,28 @@ unreadable() { # FILE
 
 # bats test_tags=long
 @test "damage: no single read that fails costs a time, an object or a backup" {
+	no_single_read_costs
+}
+
+# bats test_tags=long
+@test "damage: in format 1, no single read that fails costs a time, an object or a backup" {
+	no_single_read_costs --format-level 10
+}
+
+no_single_read_costs() { # [OPTION...]
 	local begins objects n
-	own_cluster                                      # the definitions of other tables would be read first
+	own_cluster "$@"                                 # the definitions of other tables would be read first
 	backed_up passing
 	write 1
 	begins=$(window_begins)
 	objects=$(find "$DIR"/g/*/snap -type f -printf '%p %T@\n')
-	for n in {1..15}; do                             # those of the push, and the first of the search for damage
-		DDB_FAULT=repo.read:EIO:$n run ddb-archive mend passing
-		assert_output --partial 'fault repo.read'
+	for ((n = 1; ; n++)); do                         # until a run makes fewer reads
+		DDB_FAULT=repo.read:EIO:$n run ddb-archive mend --backups passing
+		assert_equal "$(state "$ARN")" AVAILABLE
+		[[ $output == *'fault repo.read'* ]] || break
 	done
 	assert_success
-	ddb drop passing --yes
-	for n in {1..8}; do                              # without the table, only its backups are read
-		DDB_FAULT=repo.read:EIO:$n run ddb-archive mend --backups passing
-		assert_output --partial 'fault repo.read'
-		assert_equal "$(state "$ARN")" AVAILABLE
-	done
+	assert [ "$n" -gt "$(find "$DIR" -type f | wc -l)" ]
 	assert_equal "$(window_begins)" "$begins"
 	assert_equal "$(find "$DIR"/g/*/snap -type f -printf '%p %T@\n')" "$objects"
 	assert_no_output gaps

@@ -91,14 +91,20 @@ static int show_gaps(struct list *l, const struct inventory *i, const struct inv
 	return code == 0 ? report_flush(&l->report) : code;
 }
 
+/* A push that finds a snapshot of format 1 missing records a gap, too, for which no partition has a segment. */
 static int show_damage(struct list *l, const struct inventory *i)
 {
+	unsigned kinds = COVERAGE_LOST;
+
+	for (const struct inventory_group *g = i->group; g < i->group + i->groups; g++)
+		for (size_t s = 0; s < g->segments; s++)
+			kinds = g->segment[s].is_gap ? COVERAGE_DAMAGE : kinds;
 	for (size_t k = 0; k < i->coverage.ranges; k++) {
 		const struct coverage_range *r = &i->coverage.range[k];
 
-		if (r->kind == COVERAGE_DAMAGE)
+		if ((r->kind & kinds) != 0)
 			REPORT_ROW(&l->report, { "table", .text = i->name },
-			           { "partition", REPORT_NUMBER, .number = r->group },
+			           { "partition", REPORT_NUMBER, .number = r->group, .none = r->group == 0 },
 			           { "from", REPORT_TIME, .number = r->from },
 			           { "to", REPORT_TIME, .number = r->to != COVERAGE_OPEN ? r->to : 0 },
 			           { "from_slot", REPORT_NUMBER, .none = true },

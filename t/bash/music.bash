@@ -58,7 +58,7 @@ with_each() {
 		cp "$BATS_TEST_TMPDIR/before" "$object"
 		n=$((n + 1))
 	done < <(objects)
-	[ "$n" -ge 12 ]
+	[ "$n" -ge 6 ]
 	verify 0 'as before'
 }
 

@@ -186,21 +186,6 @@ bool chain_is_gap(struct bytes head)
 	return attr_number(head, "Whole") > attr_number(head, "Last");
 }
 
-bool chain_entries_match(struct bytes head, struct bytes entries)
-{
-	uint64_t slot = attr_number(head, "First");
-	struct cur c = cur_of(entries);
-	struct entry e = { .timestamp = 0 };
-
-	if (chain_is_gap(head))
-		return entries.n == 0;
-	for (; !c.bad && !cur_done(&c); slot++)
-		if (!entry_get(cur_lenbytes(&c), &e) ||
-		    (slot == attr_number(head, "First") && e.timestamp != attr_number(head, "FirstTime")))
-			return false;
-	return !c.bad && slot == attr_number(head, "Last") + 1 && e.timestamp == attr_number(head, "LastTime");
-}
-
 /* Set the segment's last slot, times and quiet count from its entries.  Returns false if they are malformed. */
 static bool scan_entries(struct contents *s, uint64_t first)
 {

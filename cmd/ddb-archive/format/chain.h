@@ -93,7 +93,5 @@ int chain_enter(struct archive *a, const struct chain *c);
 void chain_settle(struct chain *c);
 
 bool chain_is_gap(struct bytes head); /* of a segment */
-/* Are the entries well formed, and of the slots and times that the head names? */
-bool chain_entries_match(struct bytes head, struct bytes entries);
 
 #endif

@@ -122,8 +122,7 @@ void segment_reader_init(struct segment_reader *r, struct segment_log log, const
 	};
 }
 
-/* Are the entries well formed, and of the slots and times that the head names? */
-static bool entries_match(const struct segment *s, struct bytes entries)
+bool segment_has_entries(const struct segment *s, struct bytes entries)
 {
 	struct entry e = { .timestamp = 0 };
 	struct cur c = cur_of(entries);
@@ -156,7 +155,7 @@ static bool open_current(struct segment_reader *r)
 		head = row->head.n > 0 ? row->head : head;
 	}
 	set_head(&r->segment, head);
-	if (!r->segment.has_head || !entries_match(&r->segment, entries))
+	if (!r->segment.has_head || !segment_has_entries(&r->segment, entries))
 		return false;
 	r->head = head;
 	r->entries = entries;

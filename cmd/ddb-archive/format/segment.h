@@ -35,6 +35,8 @@ struct segment_log { /* the log of one partition in one archive */
 };
 
 bool segment_of_row(const struct manifest_row *row, struct segment *out); /* false: the row is no segment */
+/* Are the entries well formed, and of the slots and times that s has from its head? */
+bool segment_has_entries(const struct segment *s, struct bytes entries);
 /*
  * Read the head from the object, unless s has it.  If the object is missing or damaged, s stays without a head, and
  * that is no failure.  Returns 0, or an exit code after logging why.

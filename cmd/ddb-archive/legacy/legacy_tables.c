@@ -79,6 +79,30 @@ static enum repo_result survey_table(struct archive *a, uint64_t table, struct r
 	return r;
 }
 
+/* The first version wrote no attribute Time. */
+enum repo_result legacy_tables_find_damage(struct archive *a, uint64_t table, struct row_list *out)
+{
+	struct row_list markers = { .n = 0 };
+	struct buf head = { 0 };
+	enum repo_result r = survey_table(a, table, &markers);
+
+	for (size_t i = 0; i < markers.n && r == REPO_OK; i++) {
+		struct manifest_row m = row_list_at(&markers, i);
+		uint64_t n[ARCHIVE_MATCH_MAX], time;
+
+		if (!archive_match(m.key, "t/#/floor/#", n) && !archive_match(m.key, "t/#/reach/#", n))
+			continue;
+		r = legacy_objects_read_head(a, &m, &head);
+		time = r == REPO_OK ? attr_number(buf_view(&head), "Time") : 0;
+		if (r == REPO_DAMAGED || (time > 0 && time != n[1]))
+			row_list_put(out, &m);
+		r = r == REPO_DAMAGED || r == REPO_ABSENT ? REPO_OK : r;
+	}
+	row_list_fini(&markers);
+	buf_fini(&head);
+	return r;
+}
+
 struct survey {
 	struct archive *a;
 	struct row_list *markers;

@@ -11,7 +11,8 @@
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "folder/upload.h"
-#include "format/chain.h"
+#include "format/object.h"
+#include "format/segment.h"
 #include "format/workers.h"
 #include "repo/encrypt.h"
 
@@ -120,16 +121,23 @@ bool faults_is_data(const char *key)
 /* A row of format 1 has no checksum, so only the head shows whether the object was stored under a wrong name. */
 static bool has_right_contents(const char *key, struct bytes head, struct bytes data)
 {
-	uint64_t n[ARCHIVE_MATCH_MAX];
-	bool is_segment = archive_match(key, "t/#/g/#/log/#", n);
+	uint64_t n[ARCHIVE_MATCH_MAX] = { 0 };
+	bool is_segment = archive_match(key, "t/#/g/#/log/#", n), is_part = archive_match(key, "t/#/g/#/snap/#/%", n);
+	struct bytes definition = object_bytes(head, "Definition");
+	struct segment segment;
 
-	if (!is_segment && !archive_match(key, "t/#/g/#/snap/#/%", n))
+	if (archive_match(key, "t/#/def/#", n))
+		return attr_number(head, "Table") == n[0] && item_check(definition) &&
+		       attr_number(definition, "Version") == n[1];
+	if (!is_segment && !is_part && !archive_match(key, "t/#/g/#/snap/#/end", n))
 		return true;
-	if (attr_number(head, "Table") != n[0] || attr_number(head, "Group") != n[1])
+	if (attr_number(head, "Table") != n[0] || attr_number(head, "Group") != n[1] ||
+	    attr_number(head, is_segment ? "First" : "Slot") != n[2])
 		return false;
 	if (is_segment)
-		return attr_number(head, "First") == n[2] && chain_entries_match(head, data);
-	return attr_number(head, "Slot") == n[2] && attr_number(head, "Number") == n[3] + 1 && are_items(data);
+		return segment_of_row(&(struct manifest_row){ key, .head = head }, &segment) && segment.has_head &&
+		       segment_has_entries(&segment, data);
+	return !is_part || (attr_number(head, "Number") == n[3] + 1 && are_items(data));
 }
 
 /* *read: the row as the object describes it; its head points into raw. */

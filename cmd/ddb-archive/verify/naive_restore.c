@@ -235,6 +235,16 @@ static int apply_log(struct replay *r, const struct restore_plan_step *step)
 	return code;
 }
 
+static bool meets_damage(const struct replay *r, uint64_t from)
+{
+	const struct coverage *c = &r->i->coverage;
+
+	for (size_t k = 0; k < c->ranges; k++)
+		if (c->range[k].kind == COVERAGE_DAMAGE && c->range[k].to > from && c->range[k].from < r->time)
+			return true;
+	return false;
+}
+
 /* Prefer a snapshot before the newest one, and old enough that the log has the locks of the restore time. */
 static int apply_partition(struct replay *r, uint64_t group)
 {
@@ -246,7 +256,7 @@ static int apply_partition(struct replay *r, uint64_t group)
 
 		for (size_t k = 0; k < ARRAY_LEN(times); k++) {
 			earlier.snapshot_time = times[k];
-			if (restore_plan_make(r->a, r->i, &earlier) == 0)
+			if (restore_plan_make(r->a, r->i, &earlier) == 0 && !meets_damage(r, earlier.snapshot->time))
 				plan = earlier;
 		}
 	}

@@ -8,10 +8,12 @@
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "data/attr.h"
+#include "folder/folder.h"
 #include "folder/tables.h"
 #include "format/backup.h"
 #include "format/object.h"
 #include "format/predecessor.h"
+#include "legacy/legacy_tables.h"
 #include "verify/loss.h"
 
 #define LINES_MAX 100     /* in the log, for one table */
@@ -104,6 +106,26 @@ static void find_incomplete_snapshots(struct judging *j, const struct inventory_
 		}
 }
 
+/* No row stands for a marker of format 1.  Its name says what a restore needs, so its damage is no loss either. */
+static int find_damaged_markers(struct judging *j, struct archive *a, uint64_t table)
+{
+	struct row_list damaged = { .n = 0 };
+	struct folder_info info;
+	enum repo_result r;
+	int code = folder_info(a, &info);
+
+	if (code == 0 && info.is_legacy && (r = legacy_tables_find_damage(a, table, &damaged)) != REPO_OK)
+		code = archive_failed(a, a->id, r);
+	for (size_t k = 0; k < damaged.n; k++) {
+		char *text = mem_fmt("%s/%s is damaged", a->id, row_list_at(&damaged, k).key);
+
+		add_line(j, bytes_str(text));
+		free(text);
+	}
+	row_list_fini(&damaged);
+	return code;
+}
+
 /* --- backups and times -------------------------------------------------------------------------------------------- */
 
 static int judge_backup(struct judging *j, const struct record *backup)
@@ -185,6 +207,8 @@ static int judge_table(struct judging *j, const struct inventory *i)
 
 	for (size_t g = 0; g < i->groups; g++)
 		find_incomplete_snapshots(j, &i->group[g]);
+	if (code == 0 && j->logs)
+		code = find_damaged_markers(j, j->loss.a, i->table);
 	compare_ranges(j);
 	for (const struct record *b = backups->v; b < backups->v + backups->n && code == 0; b++)
 		if (attr_number(b->item, "Table") == i->table && attr_number(b->item, "Time") > 0)
