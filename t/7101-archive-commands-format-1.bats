@@ -64,7 +64,7 @@ other_table() { # DIRECTORY BEFORE: that is only in the first one
 	local object last next
 	while read -r object; do
 		last=${object##*/}
-		[ "$last" != end ] || last=ffff
+		[ "$last" != end ] || last=0000ffff
 		next=${object%/*}/$(printf '%0*x' ${#last} $((0x$last + 1)))
 		[ ! -e "$next" ] || mv "$next" "$BATS_TEST_TMPDIR/next"
 		cp "$object" "$next"

@@ -36,6 +36,10 @@ state() { # ARN
 	ddb call DescribeBackup "{\"BackupArn\":\"$1\"}" | jq -r .BackupDescription.BackupDetails.BackupStatus
 }
 
+is_deleted() { # ARN
+	[ "$(state "$1")" = DELETED ]
+}
+
 restores() { # ARN V
 	local copy=$TABLE-$((++COPIES))
 	ddb restore "$1" --as "$copy"
@@ -167,7 +171,7 @@ unreadable() { # FILE
 	damage "$DIR"/g/*/snap/*/end
 	restores "$(ddb backup end)" 0
 	drills
-	assert_equal "$(state "$ARN")" DELETED
+	wait_for is_deleted "$ARN"
 	has_gap
 }
 

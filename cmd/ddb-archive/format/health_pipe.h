@@ -17,7 +17,7 @@ enum health_pipe_event {
 	HEALTH_PIPE_FOLLOWS,    /* after a round of push --follow: no table does */
 	HEALTH_PIPE_GAPS,       /* after a round of push --follow: the gaps that are not acknowledged, or no text */
 	HEALTH_PIPE_AHEAD,      /* likewise: whose timestamps are ahead of the clocks; empty: no table's */
-	HEALTH_PIPE_DAMAGE,     /* the manifest cannot be read, because an object is missing or damaged */
+	HEALTH_PIPE_DAMAGE,     /* the manifest cannot be read, or lacks what it should have, so a check is due */
 	HEALTH_PIPE_PROGRESS,   /* push --follow has gone on to another request to a leader, or to another table */
 };
 

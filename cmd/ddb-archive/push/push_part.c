@@ -12,6 +12,7 @@
 #include "data/lineage.h"
 #include "folder/folder.h"
 #include "folder/tables.h"
+#include "format/health_pipe.h"
 #include "proto/entry.h"
 #include "push/leader.h"
 #include "push/push_commit.h"
@@ -584,6 +585,8 @@ static int exclude_lost_times(const struct push_part *o)
 
 	if (code == 0 && row.floor > 0 && !c->due && coverage_range_at(&row, COVERAGE_LOST, COVERAGE_OPEN - 1) == NULL)
 		code = push_commit_gap(o, has_log_before ? UINT64_MAX : c->snapshot_time, &news);
+	if (code == 0 && row.floor > 0 && c->snapshot == 0 && c->first == 0)
+		health_pipe_send(HEALTH_PIPE_DAMAGE, "a partition has lost its snapshots"); /* and perhaps backups */
 	coverage_fini(&row);
 	return code;
 }
