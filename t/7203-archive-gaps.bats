@@ -118,7 +118,7 @@ is_reported() {
 	assert_output --partial 'there is no new gap'
 }
 
-@test "gap: damage makes one too, and turning recovery off ends its report" {
+@test "gap: damage makes one too, which is reported until it is acknowledged" {
 	local before v part
 	begin
 	ddb recovery tab on
@@ -130,9 +130,23 @@ is_reported() {
 	part=$(find "$DDB_HOME/archive" -name '00000000*' -path '*/snap/*/*')
 	find "${part%/snap/*}/log" -type f | sort | tail -n 2 | head -n 1 | xargs rm
 	ddb-archive mend tab
-	wait_for is_reported
+	wait_for has_output 'the archive is damaged: .*tab.*ddb-archive acknowledge' ddb status
 	ddb restore tab --as before --to-time "$before"
 	assert_equal "$(ddb get tab first | jq .v) $(ddb get before first --consistent | jq .v)" '4 1'
+	ddb-archive acknowledge tab
+	wait_for ddb status -q
+}
+
+@test "gap: turning recovery off ends its report" {
+	expect_faults
+	begin
+	ddb recovery tab on
+	wait_for archive_has followed
+	FOLLOWER=$(follower)
+	kill -STOP "$FOLLOWER"
+	overrun_log
+	kill -CONT "$FOLLOWER"
+	wait_for is_reported
 	ddb recovery tab off
 	wait_for ddb status -q
 }

@@ -16,7 +16,6 @@
 #include "manifest/coverage.h"
 #include "manifest/row_list.h"
 
-#define CHAIN_WRITERS_MAX 8 /* concurrent writers of a partition, and so overlapping segments */
 #define CHAIN_OUTDATED (-3) /* instead of an exit code: the archive has changed, so load the chain again */
 #define CHAIN_DIR "t/%016" PRIx64 "/g/%016" PRIx64 "/"
 

@@ -294,7 +294,7 @@ static int stage_once(struct archive *a, struct push *p)
 	if (code == 0)
 		code = load_state(a, p);
 	if (code == 0)
-		code = push_commit_definition_first(a, p);
+		code = push_commit_first(a, p);
 	/*
 	 * Snapshots take a while, and clocks differ.  So after one pass some partitions may be complete only up to a
 	 * time before the entries of others.  Further passes let them catch up.
@@ -305,6 +305,8 @@ static int stage_once(struct archive *a, struct push *p)
 		if (push_newest(p) > p->wanted && !p->final)
 			p->wanted = push_newest(p);
 	}
+	if (code == 0)
+		code = push_commit_first(a, p);
 	if (code == 0 && time >= push_earliest(p)) {
 		p->confirmed = time;
 		fault_hit("push.floor");

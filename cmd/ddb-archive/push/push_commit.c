@@ -234,11 +234,11 @@ int push_commit(struct archive *a, struct push *p, int (*edit)(struct archive *a
 	return code != 0 ? code : p->outcome;
 }
 
-int push_commit_definition_first(struct archive *a, struct push *p)
+int push_commit_first(struct archive *a, struct push *p)
 {
 	int code;
 
-	if (!enters_definition(p, false) || !is_legacy(a))
+	if (!(enters_definition(p, false) || p->ahead.longer.to > 0 || p->leap.wrong.to > 0) || !is_legacy(a))
 		return 0;
 	code = push_commit_all(a, &p, 1, NULL, NULL, NULL);
 	return code != 0 ? code : p->outcome;
