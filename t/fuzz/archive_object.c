@@ -5,25 +5,21 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cmd/ddb-archive/format/gap.h"
 #include "cmd/ddb-archive/format/object.h"
 #include "cmd/ddb-archive/format/predecessor.h"
 #include "cmd/ddb-archive/format/segment.h"
 #include "cmd/ddb-archive/keys/key_usage.h"
 
-/* The name of a gap's record is its content. */
+/* The key of a segment or of a link has its facts. */
 static void try_as_name(const uint8_t *data, size_t n)
 {
 	char *name = mem_copy(data, n);
-	struct gap g;
 	struct segment s;
 	struct predecessor p;
 	struct predecessor_origin o;
 
 	if (segment_of_row(&(struct manifest_row){ .key = name }, &s))
 		assert(!s.has_head && strstr(name, "/log/") != NULL);
-	if (gap_parse(name, &g))
-		assert(g.floor <= g.from);
 	if (predecessor_parse(name, &p))
 		assert(strlen(p.id) == PREDECESSOR_ID_DIGITS);
 	if (predecessor_parse_origin(name, &o))

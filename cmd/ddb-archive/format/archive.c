@@ -360,16 +360,6 @@ void archive_args(const struct archive *a, const struct archive_options *o, char
 	free(rate);
 }
 
-char *archive_table(const struct archive *a, uint64_t table)
-{
-	return mem_fmt("%s/t/%016" PRIx64, a->id, table);
-}
-
-char *archive_group(const struct archive *a, uint64_t table, uint64_t group)
-{
-	return mem_fmt("%s/t/%016" PRIx64 "/g/%016" PRIx64, a->id, table, group);
-}
-
 char *archive_state_file(const struct archive *a, const char *name)
 {
 	char *dir = mem_fmt("%s/" ARCHIVE_STATE_DIR, a->home), *path = mem_fmt("%s/%s", dir, name);
@@ -440,13 +430,6 @@ int archive_list(const struct archive *a, bool (*each)(void *arg, const char *na
 	code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
 	free(prefix);
 	return code;
-}
-
-int archive_delete(const struct archive *a, const char *name)
-{
-	enum repo_result r = repo_delete(a->repo, name);
-
-	return r == REPO_OK ? 0 : archive_failed(a, name, r);
 }
 
 /* An autoadmin of an earlier version does not know this verb.  The log still has the text. */

@@ -121,9 +121,6 @@ struct repo_options archive_repo_options(const struct archive *a, const struct a
 #define ARCHIVE_ARGS_MAX 24
 void archive_args(const struct archive *a, const struct archive_options *o, char **args);
 
-char *archive_table(const struct archive *a, uint64_t table);                 /* CLUSTER/t/TABLE; the caller frees it */
-char *archive_group(const struct archive *a, uint64_t table, uint64_t group); /* CLUSTER/t/TABLE/g/GROUP; likewise */
-
 #define ARCHIVE_STATE_DIR "archive-state" /* in the home */
 /* The path HOME/archive-state/NAME, which the caller frees.  Creates the directory. */
 char *archive_state_file(const struct archive *a, const char *name);
@@ -134,12 +131,8 @@ int archive_lock_file(const struct archive *a, const char *kind, const char *tab
 
 /* Store an object (object.h).  Takes ownership of head, an item that is still open.  Data needs archive_has_level. */
 enum repo_result archive_put(const struct archive *a, const char *name, struct item_build *head, struct bytes data);
-/*
- * Store an object whose name says all, so it may exist already; or delete any object.  Both return 0, or an exit code
- * after logging why.
- */
+/* Store an object whose name says all, so it may exist already.  Returns 0, or an exit code after logging why. */
 int archive_put_marker(const struct archive *a, const char *name);
-int archive_delete(const struct archive *a, const char *name);
 /* repo_list of a prefix that is given as to printf.  Returns likewise. */
 int archive_list(const struct archive *a, bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg,
                  const char *fmt, ...) __attribute__((format(printf, 4, 5)));

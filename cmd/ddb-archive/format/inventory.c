@@ -55,8 +55,6 @@ int inventory_open(struct archive *a, uint64_t table, struct inventory *out)
 	} else {
 		out->name = mem_str("?");
 	}
-	out->floor = out->coverage.floor, out->restorable_time = out->coverage.time,
-	out->slots = out->coverage.slots; /* OBSOLETE */
 	return rows_end(&r);
 }
 
@@ -85,7 +83,7 @@ static struct inventory_snapshot *add_snapshot(struct inventory_group *g, uint64
  * In format 1 only the sum of their sizes shows that a part was cut off.  A part may have been encrypted since.  Or it is
  * plain, because a process without the key was first to write it.
  */
-bool inventory_has_bytes(const struct inventory_snapshot *s, uint64_t noted)
+static bool has_bytes(const struct inventory_snapshot *s, uint64_t noted)
 {
 	uint64_t apart = s->bytes > noted ? s->bytes - noted : noted - s->bytes;
 
@@ -99,12 +97,9 @@ bool inventory_has_bytes(const struct inventory_snapshot *s, uint64_t noted)
 static void add_end(struct inventory_snapshot *s, const struct manifest_row *row)
 {
 	s->end = *row;
-	s->whole = true; /* OBSOLETE */
 	if (row->head.n == 0)
 		return;
-	s->is_complete = attr_number(row->head, "Parts") == s->parts &&
-	                 inventory_has_bytes(s, attr_number(row->head, "Bytes"));
-	s->read = s->is_complete; /* OBSOLETE */
+	s->is_complete = attr_number(row->head, "Parts") == s->parts && has_bytes(s, attr_number(row->head, "Bytes"));
 	s->begins = attr_number(row->head, "Begins") > 0;
 	s->time = attr_number(row->head, "Time");
 	s->items = attr_number(row->head, "Items");
@@ -128,15 +123,12 @@ static void sort_row(struct inventory *i, const struct manifest_row *row)
 	} else if (archive_match(row->key, "t/#/g/#/snap/#/%", n) && row->object != NULL) {
 		struct inventory_snapshot *s = add_snapshot(add_group(i, n[1]), n[2]);
 
-		MEM_PUSH(s->part, s->parts, (struct inventory_part){ *row, n[3], .bytes = row->bytes });
+		MEM_PUSH(s->part, s->parts, (struct inventory_part){ *row, n[3] });
 		s->bytes += row->bytes;
 	} else if (archive_match(row->key, "t/#/g/#/snap/#/end", n)) {
 		add_end(add_snapshot(add_group(i, n[1]), n[2]), row);
 	} else if (archive_match(row->key, "t/#/pruned/#", n)) {
 		i->kept = row->head;
-		i->pruned = n[1];                             /* OBSOLETE */
-	} else if (archive_match(row->key, "t/#/def/#", n)) { /* OBSOLETE */
-		MEM_PUSH(i->version, i->versions, n[1]);      /* OBSOLETE */
 	}
 }
 
@@ -257,7 +249,6 @@ void inventory_fini(struct inventory *i)
 		free(i->group[g].segment);
 	}
 	free(i->group);
-	free(i->version); /* OBSOLETE */
 	free(i->name);
 	row_list_fini(&i->rows);
 	buf_fini(&i->head);
@@ -293,20 +284,24 @@ void inventory_free(struct inventory *v, size_t n)
 	free(v);
 }
 
-struct choice {
+struct visit {
+	int (*each)(void *arg, struct inventory *i); /* one of these two is set */
+	int (*each_at_once)(struct archive *own, void *arg, struct inventory *i);
+	void *arg;
 	uint64_t *table;
-	size_t n;
-	const char *unknown; /* a name that was asked for, and that no table has */
+	size_t tables;
+	pthread_mutex_t heavy; /* is held during the visit of a heavy table */
+	_Atomic int failed;    /* the exit code of a visit; a time limit in another one must not hide it */
 };
 
-static int choose(struct archive *a, char *const *names, size_t n, struct choice *out)
+/* Sets *unknown to a name that no table has. */
+static int choose(struct archive *a, char *const *names, size_t n, struct visit *v, const char **unknown)
 {
 	bool *is_known = mem_new(n * sizeof *is_known);
 	struct inventory *all;
 	size_t tables;
 	int code = inventory_list(a, &all, &tables);
 
-	*out = (struct choice){ .n = 0 };
 	for (size_t t = 0; t < tables && code == 0; t++) {
 		bool is_chosen = n == 0;
 
@@ -314,59 +309,27 @@ static int choose(struct archive *a, char *const *names, size_t n, struct choice
 			if (strcmp(names[k], all[t].name) == 0)
 				is_chosen = is_known[k] = true;
 		if (is_chosen)
-			MEM_PUSH(out->table, out->n, all[t].table);
+			MEM_PUSH(v->table, v->tables, all[t].table);
 	}
 	for (size_t k = n; k > 0; k--)
 		if (!is_known[k - 1])
-			out->unknown = names[k - 1];
+			*unknown = names[k - 1];
 	inventory_free(all, tables);
 	free(is_known);
 	return code;
 }
 
-static int end_choice(const struct archive *a, struct choice *c, int code)
-{
-	free(c->table);
-	if (code != 0 || c->unknown == NULL)
-		return code;
-	return archive_error(a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", c->unknown);
-}
-
-int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
-                   void *arg)
-{
-	struct choice c;
-	int code = choose(a, names, n, &c);
-
-	for (size_t k = 0; k < c.n && code == 0; k++) {
-		struct inventory i;
-
-		code = inventory_read(a, c.table[k], &i);
-		if (code == 0)
-			code = each(arg, &i);
-		inventory_fini(&i);
-	}
-	return end_choice(a, &c, code);
-}
-
-struct visit {
-	struct choice chosen;
-	const struct inventory_visitor *visitor;
-	pthread_mutex_t heavy; /* is held during the visit of a heavy table */
-	_Atomic int failed;    /* the exit code of a visit; a time limit in another one must not hide it */
-};
-
 static int visit_one(struct archive *own, size_t k, void *arg)
 {
 	struct visit *v = arg;
 	struct inventory i;
-	int code = inventory_read(own, v->chosen.table[k], &i);
+	int code = inventory_read(own, v->table[k], &i);
 	bool is_heavy = i.bytes > HEAVY_BYTES;
 
 	if (is_heavy)
 		pthread_mutex_lock(&v->heavy);
 	if (code == 0)
-		code = v->visitor->each(own, v->visitor->arg, &i);
+		code = v->each != NULL ? v->each(v->arg, &i) : v->each_at_once(own, v->arg, &i);
 	if (is_heavy)
 		pthread_mutex_unlock(&v->heavy);
 	inventory_fini(&i);
@@ -375,14 +338,32 @@ static int visit_one(struct archive *own, size_t k, void *arg)
 	return code;
 }
 
-int inventory_visit(struct archive *a, char *const *names, size_t n, const struct inventory_visitor *visitor)
+static int visit(struct archive *a, char *const *names, size_t n, struct visit v)
 {
-	struct visit v = { .visitor = visitor, .heavy = PTHREAD_MUTEX_INITIALIZER };
-	int code = choose(a, names, n, &v.chosen);
+	const char *unknown = NULL;
+	int code = choose(a, names, n, &v, &unknown);
 
 	if (code == 0)
-		code = workers_run(a, v.chosen.n, at_once(a, TABLES_AT_ONCE), visit_one, &v);
-	return end_choice(a, &v.chosen, v.failed != 0 ? v.failed : code);
+		code = workers_run(a, v.tables, v.each != NULL ? 1 : at_once(a, TABLES_AT_ONCE), visit_one, &v);
+	free(v.table);
+	if (code != 0)
+		return v.failed != 0 ? v.failed : code;
+	if (unknown != NULL)
+		return archive_error(a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", unknown);
+	return 0;
+}
+
+int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
+                   void *arg)
+{
+	return visit(a, names, n, (struct visit){ .each = each, .arg = arg, .heavy = PTHREAD_MUTEX_INITIALIZER });
+}
+
+int inventory_visit(struct archive *a, char *const *names, size_t n,
+                    int (*each)(struct archive *own, void *arg, struct inventory *i), void *arg)
+{
+	return visit(a, names, n,
+	             (struct visit){ .each_at_once = each, .arg = arg, .heavy = PTHREAD_MUTEX_INITIALIZER });
 }
 
 /* --- questions ---------------------------------------------------------------------------------------------------- */

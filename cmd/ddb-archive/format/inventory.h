@@ -15,7 +15,6 @@
 struct inventory_part {          /* of a snapshot */
 	struct manifest_row row; /* borrowed from the inventory, like all rows here */
 	uint64_t number;
-	uint64_t bytes; /* OBSOLETE: use row.bytes */
 };
 
 struct inventory_snapshot {
@@ -30,8 +29,6 @@ struct inventory_snapshot {
 	bool begins;      /* it is the first, or follows a gap */
 	uint64_t time, items;
 	uint64_t previous; /* the slot of the previous snapshot; 0: none */
-
-	bool whole, read; /* OBSOLETE: use end.key and is_complete */
 };
 
 struct inventory_group {
@@ -40,7 +37,6 @@ struct inventory_group {
 	size_t snapshots;
 	struct segment *segment;
 	size_t segments;
-	size_t superseded; /* OBSOLETE */
 };
 
 struct inventory {
@@ -58,11 +54,6 @@ struct inventory {
 	uint64_t objects, bytes;
 	bool has_format_1; /* some object is from format 1, so rows may be missing without a trace */
 	struct bytes kept; /* the head of the last row t/TABLE/pruned/TIME; empty if there is none */
-
-	/* OBSOLETE: use coverage and rows. */
-	uint64_t *version, floor, restorable_time, own_restorable_time, slots, pruned, fingerprint;
-	char **unknown;
-	size_t versions, unknowns;
 };
 
 /* A table that the archive does not have has no definition, and no rows.  Call inventory_fini in either case. */
@@ -85,17 +76,12 @@ void inventory_free(struct inventory *v, size_t n);
 int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
                    void *arg);
 
-struct inventory_visitor {
-	bool (*skips)(void *arg, const struct inventory *i);              /* OBSOLETE: it is never called */
-	int (*each)(struct archive *own, void *arg, struct inventory *i); /* own: as in workers.h */
-	void *arg;
-};
-
 /*
  * Like inventory_each, for work that takes many requests.  In a bucket several tables are visited at once, but only one
- * of many megabytes.  Each is read at its turn, from the manifest that is current then.
+ * of many megabytes.  Each is read at its turn, from the manifest that is current then.  own: as in workers.h.
  */
-int inventory_visit(struct archive *a, char *const *names, size_t n, const struct inventory_visitor *v);
+int inventory_visit(struct archive *a, char *const *names, size_t n,
+                    int (*each)(struct archive *own, void *arg, struct inventory *i), void *arg);
 
 /* --- questions ---------------------------------------------------------------------------------------------------- */
 
@@ -120,7 +106,5 @@ int inventory_find_later(struct archive *a, const struct inventory_group *g, siz
  * of an archive of format 1 are lost.  It does not tell of which partition.
  */
 int inventory_missing_slots(struct archive *a, const struct inventory *i, uint64_t *missing);
-
-#include "format/obsolete_inventory.h"
 
 #endif

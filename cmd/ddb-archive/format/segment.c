@@ -30,7 +30,7 @@ bool segment_of_row(const struct manifest_row *row, struct segment *out)
 
 	if (!archive_match(row->key, "t/#/g/#/log/#", numbers))
 		return false;
-	*out = (struct segment){ .row = *row, .first = numbers[2], .bytes = row->bytes };
+	*out = (struct segment){ .row = *row, .first = numbers[2] };
 	if (row->head.n > 0)
 		set_head(out, row->head);
 	return true;

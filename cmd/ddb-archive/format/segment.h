@@ -25,8 +25,6 @@ struct segment {
 	bool has_head;
 	bool is_gap; /* then both times are one after which the missing entries were written */
 	uint64_t last, first_time, last_time;
-
-	uint64_t bytes; /* OBSOLETE: use row.bytes */
 };
 
 struct segment_log { /* the log of one partition in one archive */
@@ -97,7 +95,5 @@ int segment_reader_check(const struct segment_reader *r); /* 0, or the exit code
 /* Move to the next entry of the current segment whose slot is not before *next, and set *next to the slot after it. */
 bool segment_reader_entry(struct segment_reader *r, uint64_t *next);
 void segment_reader_fini(struct segment_reader *r);
-
-#include "format/obsolete_segment.h"
 
 #endif

@@ -315,8 +315,7 @@ int prune_apply(struct prune *p, struct archive *a)
 	int code = read_folder(a, &f), printed;
 
 	if (code == 0)
-		code = inventory_visit(a, p->name, p->names,
-		                       &(struct inventory_visitor){ .each = survey_table, .arg = &f });
+		code = inventory_visit(a, p->name, p->names, survey_table, &f);
 	if (code == 0 && !p->o.dry_run)
 		code = p->mode == SWEEP_FULL ? erase_objects(a, &p->erase, &f.objects) : commit_and_delete(a, &f);
 	for (size_t k = 0; k < f.n; k++) {

@@ -7,11 +7,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
+#include "data/attr.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "folder/upload.h"
 #include "format/backup.h"
-#include "format/gap.h"
 #include "format/inventory.h"
 #include "format/object.h"
 #include "format/predecessor.h"
@@ -60,6 +60,12 @@ int adopt_table(struct archive *own, const struct archive *old, uint64_t from, c
 	return code;
 }
 
+/* When point-in-time recovery was turned on. */
+static uint64_t recovery_since(const struct table *t)
+{
+	return attr_number(attr_map(t->definition, "Recovery"), "Since");
+}
+
 static bool continues(const struct table *t, struct bytes definition)
 {
 	struct bytes id = object_bytes(definition, "TableId");
@@ -69,7 +75,7 @@ static bool continues(const struct table *t, struct bytes definition)
 	if (!table_init(&was, definition))
 		return false;
 	same = (id.n > 0 && bytes_eq(id, object_bytes(t->definition, "TableId"))) ||
-	       (gap_matters_since(&was) != UINT64_MAX && gap_matters_since(&was) == gap_matters_since(t));
+	       (was.recovery && t->recovery && recovery_since(&was) == recovery_since(t));
 	table_fini(&was);
 	return same;
 }

@@ -256,7 +256,7 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 static int fill_table(struct archive *a, const char *name, const struct location *to, struct bytes restore,
                       bool for_agent)
 {
-	struct bytes source = object_bytes(restore, "Source"), arn = object_bytes(restore, "Backup");
+	struct bytes arn = object_bytes(restore, "Backup");
 	int code = for_agent ? finalize_time(a, restore) : 0;
 	struct archive from = source_archive(a, restore);
 	bool damaged = false;

@@ -58,9 +58,10 @@ static const char *const statements[STATEMENTS] = {
 	[WAITS] = "SELECT 1 FROM item WHERE waits AND waits = ?1 LIMIT 1",
 };
 
-static const char result[] = "SELECT now FROM (SELECT CASE WHEN txid IN (SELECT txid FROM committed) THEN after ELSE "
-			     "item END AS now FROM item)"
-			     " WHERE now NOTNULL";
+static const char final_items[] =
+	"SELECT now FROM (SELECT CASE WHEN txid IN (SELECT txid FROM committed) THEN after ELSE "
+	"item END AS now FROM item)"
+	" WHERE now NOTNULL";
 
 struct replay {
 	struct archive *a;
@@ -124,7 +125,7 @@ static bool has_locks(struct replay *r)
 static int tally_result(struct replay *r, struct naive_restore_tally *out)
 {
 	sqlite3_stmt *s = NULL;
-	int rc = sqlite3_prepare_v2(r->db, result, -1, &s, NULL);
+	int rc = sqlite3_prepare_v2(r->db, final_items, -1, &s, NULL);
 
 	if (rc == SQLITE_OK)
 		while ((rc = sqlite3_step(s)) == SQLITE_ROW)

@@ -33,7 +33,7 @@ static bool add_name(void *arg, const char *name, uint64_t bytes)
 
 static void check_segments(const char *wanted)
 {
-	char *group = archive_group(&bench, TABLE, bench_group), *prefix = mem_fmt("%s/log/", group);
+	char *group = mem_fmt("%s/t/%016x/g/%016" PRIx64, bench.id, TABLE, bench_group), *prefix = mem_fmt("%s/log/", group);
 	struct buf b = { 0 };
 
 	CHECK_INT(repo_list(bench.repo, prefix, NULL, add_name, &b), REPO_OK);
@@ -46,7 +46,7 @@ static void check_segments(const char *wanted)
 
 static void damage(uint64_t slot)
 {
-	char *group = archive_group(&bench, TABLE, bench_group), *name = mem_fmt("%s/log/%016" PRIx64, group, slot);
+	char *group = mem_fmt("%s/t/%016x/g/%016" PRIx64, bench.id, TABLE, bench_group), *name = mem_fmt("%s/log/%016" PRIx64, group, slot);
 
 	CHECK_INT(repo_delete(bench.repo, name), REPO_OK);
 	CHECK_INT(repo_put(bench.repo, name, BYTES_LIT("ddb archive 1\nand nothing that makes sense, but more than a checksum")), REPO_OK);
