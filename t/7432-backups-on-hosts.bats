@@ -65,11 +65,13 @@ is_available_at() { # HOST
 	assert_equal "$(at a scan copy --consistent)" '{"id":"1","v":"new"}'
 }
 
-@test "hosts: a clone raises no alarm for a pending backup that the original has finished, and lists none whose key it lacks" {
+# The original makes a key that its clone never gets.
+clone_with_pending_backup() { # [COMMAND before the copy]
 	local lock
 	temp_dir
 	at a up -d --port 0 --replicas 1 3>&-
 	at a config set archive "dir:$TEMP/repo"
+	"$@"
 	at a create tab --key id
 	exec {lock}>"$TEMP/a/run/push-tab.lock"
 	flock "$lock"
@@ -79,12 +81,25 @@ is_available_at() { # HOST
 	cp -a "$TEMP/a" "$TEMP/b"
 	at a up -d --port 0 3>&-
 	wait_for is_available_at a
-	DDB_HOME=$TEMP/a ddb-archive key
+	make_key
 	at a backup tab
 	at a down
 	at b up -d --port 0 3>&-
 	wait_for -t 120 at b drop tab --yes
 	run -0 at b events
 	refute_output --partial 'has failed'
+}
+
+@test "hosts: a clone raises no alarm for a pending backup that the original has finished, and lists none whose key it lacks" {
+	clone_with_pending_backup
 	is_available_at b
+}
+
+make_key() {
+	DDB_HOME=$TEMP/a ddb-archive key
+}
+
+@test "hosts: a clone lists the original's backups after the original has rotated the key" {
+	clone_with_pending_backup make_key
+	assert_equal "$(status_at b | xargs)" 'AVAILABLE AVAILABLE' # the manifest has kept its key
 }
