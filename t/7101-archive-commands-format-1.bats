@@ -32,6 +32,9 @@ setup() {
 	run -1 ddb-archive verify
 	assert_output --partial 'there is no snapshot'
 	rm -r "$table/floor" "$table/reach"
+	run -1 ddb-archive verify
+	assert_output --partial '1 backup is lost'
+	rm -r "$BASE/../backup"
 	run -0 ddb-archive verify
 	assert_output ''
 }
@@ -61,7 +64,7 @@ other_table() { # DIRECTORY BEFORE: that is only in the first one
 	local object last next
 	while read -r object; do
 		last=${object##*/}
-		[ "$last" != end ] || last=ffff
+		[ "$last" != end ] || last=0000ffff
 		next=${object%/*}/$(printf '%0*x' ${#last} $((0x$last + 1)))
 		[ ! -e "$next" ] || mv "$next" "$BATS_TEST_TMPDIR/next"
 		cp "$object" "$next"

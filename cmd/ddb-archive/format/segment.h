@@ -25,8 +25,6 @@ struct segment {
 	bool has_head;
 	bool is_gap; /* then both times are one after which the missing entries were written */
 	uint64_t last, first_time, last_time;
-
-	uint64_t bytes; /* OBSOLETE: use row.bytes */
 };
 
 struct segment_log { /* the log of one partition in one archive */
@@ -35,6 +33,8 @@ struct segment_log { /* the log of one partition in one archive */
 };
 
 bool segment_of_row(const struct manifest_row *row, struct segment *out); /* false: the row is no segment */
+/* Are the entries well formed, and of the slots and times that s has from its head? */
+bool segment_has_entries(const struct segment *s, struct bytes entries);
 /*
  * Read the head from the object, unless s has it.  If the object is missing or damaged, s stays without a head, and
  * that is no failure.  Returns 0, or an exit code after logging why.
@@ -95,7 +95,5 @@ int segment_reader_check(const struct segment_reader *r); /* 0, or the exit code
 /* Move to the next entry of the current segment whose slot is not before *next, and set *next to the slot after it. */
 bool segment_reader_entry(struct segment_reader *r, uint64_t *next);
 void segment_reader_fini(struct segment_reader *r);
-
-#include "format/obsolete_segment.h"
 
 #endif

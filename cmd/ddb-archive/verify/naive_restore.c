@@ -58,9 +58,10 @@ static const char *const statements[STATEMENTS] = {
 	[WAITS] = "SELECT 1 FROM item WHERE waits AND waits = ?1 LIMIT 1",
 };
 
-static const char result[] = "SELECT now FROM (SELECT CASE WHEN txid IN (SELECT txid FROM committed) THEN after ELSE "
-			     "item END AS now FROM item)"
-			     " WHERE now NOTNULL";
+static const char final_items[] =
+	"SELECT now FROM (SELECT CASE WHEN txid IN (SELECT txid FROM committed) THEN after ELSE "
+	"item END AS now FROM item)"
+	" WHERE now NOTNULL";
 
 struct replay {
 	struct archive *a;
@@ -124,7 +125,7 @@ static bool has_locks(struct replay *r)
 static int tally_result(struct replay *r, struct naive_restore_tally *out)
 {
 	sqlite3_stmt *s = NULL;
-	int rc = sqlite3_prepare_v2(r->db, result, -1, &s, NULL);
+	int rc = sqlite3_prepare_v2(r->db, final_items, -1, &s, NULL);
 
 	if (rc == SQLITE_OK)
 		while ((rc = sqlite3_step(s)) == SQLITE_ROW)
@@ -235,6 +236,16 @@ static int apply_log(struct replay *r, const struct restore_plan_step *step)
 	return code;
 }
 
+static bool meets_damage(const struct replay *r, uint64_t from)
+{
+	const struct coverage *c = &r->i->coverage;
+
+	for (size_t k = 0; k < c->ranges; k++)
+		if (c->range[k].kind == COVERAGE_DAMAGE && c->range[k].to > from && c->range[k].from < r->time)
+			return true;
+	return false;
+}
+
 /* Prefer a snapshot before the newest one, and old enough that the log has the locks of the restore time. */
 static int apply_partition(struct replay *r, uint64_t group)
 {
@@ -246,7 +257,7 @@ static int apply_partition(struct replay *r, uint64_t group)
 
 		for (size_t k = 0; k < ARRAY_LEN(times); k++) {
 			earlier.snapshot_time = times[k];
-			if (restore_plan_make(r->a, r->i, &earlier) == 0)
+			if (restore_plan_make(r->a, r->i, &earlier) == 0 && !meets_damage(r, earlier.snapshot->time))
 				plan = earlier;
 		}
 	}
