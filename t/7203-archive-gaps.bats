@@ -130,7 +130,7 @@ is_reported() {
 	part=$(find "$DDB_HOME/archive" -name '00000000*' -path '*/snap/*/*')
 	find "${part%/snap/*}/log" -type f | sort | tail -n 2 | head -n 1 | xargs rm
 	ddb-archive mend tab
-	wait_for has_output 'the archive is damaged: .*tab.*ddb-archive acknowledge' ddb status
+	wait_for has_output -E 'the archive is damaged: .*tab.*ddb-archive acknowledge' ddb status
 	ddb restore tab --as before --to-time "$before"
 	assert_equal "$(ddb get tab first | jq .v) $(ddb get before first --consistent | jq .v)" '4 1'
 	ddb-archive acknowledge tab
@@ -201,7 +201,6 @@ items_at() { # TIME
 
 @test "gap: a short retention period makes none while the agent is behind a snapshot" {
 	expect_faults
-	own_clocks
 	begin
 	ddb recovery tab on
 	wait_for archive_has followed
@@ -222,10 +221,7 @@ items_at() { # TIME
 	ddb-archive snapshot tab
 	ddb down
 	ddb-archive prune --keep-within 1ms
-	ddb-archive prune --keep-within 1ms # finds the table idle
-	ddb-archive cat tab | grep '"c":3'
-	clock_set all +2h
-	ddb-archive prune --keep-within 1ms --trust-clock
+	assert_equal "$(ddb-archive restore tab --print --offline | jq -c keys)" '["a","b","c","pk"]'
 	run -0 ddb-archive cat tab
 	assert_output ''
 	ddb-archive verify
