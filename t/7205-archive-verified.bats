@@ -165,3 +165,45 @@ has_snapshots() { # N
 	wait_for ddb-archive verify
 	wait_for ddb status -q
 }
+
+# bats test_tags=long
+@test "verified: the backups of a predecessor are checked, and its folder is missed when it expires" {
+	local old part before
+	temp_dir
+	mkdir "$TEMP/repo"
+	cluster_start --replicas 1
+	ddb config set archive "dir:$TEMP/repo"
+	back_up
+	cluster_stop
+	old=$(dirname "$TEMP"/repo/*/t)
+	DDB_HOME_WANTED=$TEMP/second cluster_start --replicas 1 --mend-every 1s
+	ddb config set archive "dir:$TEMP/repo"
+	ddb-archive recover
+	wait_for has_state AVAILABLE
+	part=$(parts "$old")
+	mv "$part" "$TEMP/part"
+	before=$(find "$old" -type f | sort)
+	wait_for has_problem "table notes of the predecessor ${old##*/}: 1 backup is lost"
+	has_state DELETED
+	assert_equal "$(find "$old" -type f | sort)" "$before"
+	mv "$TEMP/part" "$part"
+	wait_for has_state AVAILABLE
+	wait_for ddb status -q
+	mv "$old" "$TEMP/expired"
+	wait_for has_problem "the folder ${old##*/} lacks its manifest"
+	mv "$TEMP/expired" "$old"
+	wait_for ddb status -q
+}
+
+# bats test_tags=long
+@test "verified: an archive too large for one check is read completely within the scrub interval" {
+	local i
+	cluster_start --replicas 1 --mend-every 1s --scrub 10s
+	back_up
+	for i in {1..300}; do # foreign files make the listing long
+		: >"$(dirname "$DDB_HOME"/archive/*/t)/foreign-$i"
+	done
+	printf XXXX | dd of="$(parts)" bs=1 seek=40 conv=notrunc status=none
+	wait_for -t 60 has_problem 'table notes.* is damaged'
+	wait_for has_metric 'verified_seconds.*reading' -gt "$(date +%s)"
+}

@@ -41,7 +41,10 @@ static struct faults_share choose_share(const struct mending *m)
 	return (struct faults_share){ m->state.place, (uint64_t)MIN(places, FINDINGS_PLACES), FINDINGS_PLACES };
 }
 
-/* Nothing commits in the folder of a lost cluster, so a rule that expires objects by age takes its manifest, too. */
+/*
+ * Nothing commits in the folder of a lost cluster, so a rule that expires objects by age takes its manifest, too.  Its
+ * backups then just vanish from the listings.  That is reported once, and withdrawn if they come back.
+ */
 static int check_predecessor(struct mending *m, struct archive *view, struct buf *inherited)
 {
 	bool had_backups = m->state.inherited.n > 0 &&
@@ -51,12 +54,16 @@ static int check_predecessor(struct mending *m, struct archive *view, struct buf
 
 	m->v.has_backups = false;
 	code = verify_folder(view, &m->v);
-	if (m->v.has_backups || (code != 0 && had_backups))
+	if (code == DDB_EXIT_UNAVAILABLE)
+		return code;
+	if (code == 0 && m->v.has_backups) {
 		buf_str(inherited, view->id);
-	else if (had_backups && folder_info(view, &info) == 0 && info.head.serial == 0 &&
-	         info.head.heartbeat.serial == 0)
-		return verify_record_lost_rows(&m->a, view->id, "its manifest");
-	return code == DDB_EXIT_UNAVAILABLE || had_backups ? code : 0;
+		return had_backups ? 0 : findings_put(&m->a, view->id, &(struct finding){ .table = FINDINGS_MANIFEST });
+	}
+	if (had_backups && (code != 0 || (folder_info(view, &info) == 0 && info.head.serial == 0 &&
+	                                  info.head.heartbeat.serial == 0)))
+		return verify_record_lost_rows(&m->a, view->id, code != 0 ? "a readable manifest" : "its manifest");
+	return 0;
 }
 
 static int check_predecessors(struct mending *m)

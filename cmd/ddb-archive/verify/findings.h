@@ -14,7 +14,7 @@
 #include "manifest/row_list.h"
 
 #define FINDINGS_OTHER 0             /* in place of a table: the objects that belong to none */
-#define FINDINGS_MANIFEST UINT64_MAX /* likewise: rows are lost for good, so no later check removes this finding */
+#define FINDINGS_MANIFEST UINT64_MAX /* likewise: rows are lost, which no later check of the folder could tell */
 
 struct finding {
 	uint64_t table;

@@ -38,7 +38,7 @@ int verify_record_lost_rows(struct archive *own, const char *folder, const char 
 	struct finding f = { .table = FINDINGS_MANIFEST };
 	int code;
 
-	buf_fmt(&f.text, "the folder %s has lost %s, so backups and tables may be missing from it", folder, what);
+	buf_fmt(&f.text, "the folder %s lacks %s, so backups and tables may be missing from it", folder, what);
 	code = findings_put_new(own, folder, &f);
 	findings_fini(&f);
 	return code;
@@ -59,11 +59,11 @@ static int check_manifest(struct check *c)
 	int code = folder_check(&c->of, &d);
 
 	c->v->findings += d.objects;
-	if (code != 0 || d.objects == 0 || !c->records)
+	if (code != 0 || d.objects == 0 || !c->records || c->folder.is_inherited)
 		return code;
 	if (d.lost_pages > 0 && predecessor_is_view(&c->of))
 		code = verify_record_lost_rows(&c->own, c->of.id, LOST_PAGE);
-	if (code == 0 && !c->folder.is_inherited)
+	if (code == 0)
 		code = folder_commit(&c->of, renew_pages, &d);
 	c->v->is_unrecorded |= code != 0;
 	return 0;
