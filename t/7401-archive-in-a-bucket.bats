@@ -53,16 +53,16 @@ repo() {
 }
 
 is_followed() {
-	repo list | grep -E '(^|\s)[0-9a-f]{32}/reach/'
+	archive_has followed
 }
 
-# The agent replaces its serial object now and then, so the one in an earlier listing may not be the last.
-delete_serials() {
+# The agent may commit again between the listing and the deletions, so callers repeat this.
+delete_manifest() {
 	local name
-	for name in $(repo list | grep -oE '[0-9a-f]{32}/serial/[^[:space:]]+'); do
+	for name in $(repo list | grep -oE '[0-9a-f]{32}/[^[:space:]]+' | grep -vE '^[0-9a-f]{32}/t/'); do
 		repo delete "$name"
 	done
-	ddb status -q 2>&1 | grep -q 'the archive has vanished'
+	wait_for -t 15 eval 'ddb status -q 2>&1 | grep "the archive has vanished"'
 }
 
 @test "archive: a bucket that is emptied is a trouble, and is filled anew" {
@@ -74,11 +74,10 @@ delete_serials() {
 	echo "archive s3://test/emptied endpoint http://127.0.0.1:$(<"$S3/port") path-style" >>"$DDB_HOME/cluster"
 	ddb up -d --port 0 >/dev/null
 	wait_for is_followed
-	wait_for eval 'repo list | grep /serial/'
-	for name in $(repo list | grep -oE '[0-9a-f]{32}/[^[:space:]]+' | grep -v /serial/); do
+	for name in $(repo list | grep -oE '[0-9a-f]{32}/t/[^[:space:]]+'); do
 		repo delete "$name"
 	done
-	wait_for delete_serials
+	wait_for delete_manifest
 	wait_for has_begun things
 	wait_for eval '! ddb status -q'
 	run -1 ddb status -q
@@ -96,12 +95,8 @@ delete_serials() {
 	echo "archive s3://test/$folder endpoint http://127.0.0.1:$(<"$S3/port") path-style" >>"$DDB_HOME/cluster"
 	ddb up -d --port 0 >/dev/null
 	wait_for is_followed
-	wait_for eval 'repo list | grep /serial/'
 	names=$(repo list | grep -oE '[0-9a-f]{32}/[^[:space:]]+')
-	for name in $names; do
-		[[ $name == */t/* ]] || repo delete "$name"
-	done
-	wait_for eval 'ddb status -q 2>&1 | grep "the archive has vanished"'
+	wait_for delete_manifest
 	wait_for is_followed
 	for name in $names; do
 		[[ $name != */t/* ]] || repo delete "$name"

@@ -374,7 +374,7 @@ cold_copy() {
 	new_cluster drill
 	on drill ddb-archive recover
 	on drill ddb-archive verify --cluster "$OLD"
-	part=$(find "$TEMP/repo/$OLD" -path '*/snap/*/end' | sort | tail -n 1)
+	part=$(find "$TEMP/repo/$OLD" -type f -path '*/log/*' | sort | tail -n 1)
 	truncate -s 20 "$part"
 	on drill ddb-archive verify
 	run -1 on drill ddb-archive verify --cluster "$OLD"

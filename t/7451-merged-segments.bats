@@ -188,9 +188,9 @@ is_closed_to_old_key() {
 	name=$(bucket_repo list | grep -o "[^ ]*/log/$(printf %016x "$(merged)")-.*")
 	bucket_repo delete "$name"
 	echo rot | bucket_repo put "$name"
+	run -1 ddb-archive restore things --print
 	run -1 ddb-archive verify
 	assert_output --partial "$name is damaged"
-	run -1 ddb-archive restore things --print
 	run -0 ddb-archive mend
 	assert_output --partial 'are lost'
 	restores 22

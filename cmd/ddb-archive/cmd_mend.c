@@ -60,8 +60,8 @@ static int check_predecessor(struct mending *m, struct archive *view, struct buf
 		buf_str(inherited, view->id);
 		return had_backups ? 0 : findings_put(&m->a, view->id, &(struct finding){ .table = FINDINGS_MANIFEST });
 	}
-	if (had_backups && (code != 0 || (folder_info(view, &info) == 0 && info.head.serial == 0 &&
-	                                  info.head.heartbeat.serial == 0)))
+	if (had_backups &&
+	    (code != 0 || (folder_info(view, &info) == 0 && info.head.serial == 0 && info.head.heartbeat.serial == 0)))
 		return verify_record_lost_rows(&m->a, view->id, code != 0 ? "a readable manifest" : "its manifest");
 	return 0;
 }

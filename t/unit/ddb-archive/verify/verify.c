@@ -158,10 +158,8 @@ TEST(every_time_that_is_still_offered_restores_whichever_two_objects_are_damaged
 			bench_spoil(k < 6 ? LOG(1 + 3 * k) : PART(k == 6 ? 1 : 10), i == 1);
 		CHECK(check(ALL) > 0);
 		CHECK_INT(tables_get(&bench, TABLE, &c), 0);
-		log_mute(true);
 		for (uint64_t time = 500; time <= 18000; time += 500)
 			CHECK_INT(items_at(time)[0] == 'a', coverage_range_at(&c, COVERAGE_DAMAGE, time) == NULL);
-		log_mute(false);
 		coverage_fini(&c);
 		bench_close();
 	}
@@ -353,14 +351,9 @@ static void fill_pages(void)
 /* As a new process, which has no page in its cache. */
 static uint64_t check_afresh(void)
 {
-	uint64_t findings;
-
 	folder_set_free(bench.folders);
 	bench.folders = folder_set_new();
-	log_mute(true);
-	findings = check(NONE);
-	log_mute(false);
-	return findings;
+	return check(NONE);
 }
 
 TEST(a_page_with_one_bad_copy_is_written_again)
