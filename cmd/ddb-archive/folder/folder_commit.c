@@ -198,8 +198,6 @@ static bool wants_manifest(struct archive *a)
 {
 	const struct folder_guard *guard = a->folders->guard;
 
-	if (a->home != NULL && getenv("DDB_MANIFEST") == NULL)
-		return false;
 	return a->cluster.level >= FORMAT_LEVEL_MANIFEST ||
 	       (guard != NULL && !guard->is_stopped(a) && archive_reach_level(a, FORMAT_LEVEL_MANIFEST));
 }

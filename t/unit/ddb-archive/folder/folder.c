@@ -251,7 +251,6 @@ TEST(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
 {
 	static const char *const mishaps[] = { "rm -r commit", "rm commit/$(ls commit | head -n 1)" };
 
-	setenv("DDB_MANIFEST", "1", 1);
 	for (size_t i = 0; i < ARRAY_LEN(mishaps); i++) {
 		struct archive a;
 

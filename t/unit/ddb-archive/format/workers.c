@@ -8,7 +8,6 @@
 #define AT_ONCE 4
 
 static pthread_barrier_t barrier;
-static atomic_uint running, calls, puts_asked;
 
 static int meet(struct archive *own, size_t i, void *arg)
 {
@@ -129,16 +128,10 @@ TEST(all_errors_are_logged_and_the_cause_is_that_of_the_failed_call)
 	bench_close();
 }
 
-static enum repo_result refuse_deletes(void *arg, struct repo *r, const char *name, bool deletes)
-{
-	puts_asked += !deletes;
-	return deletes ? repo_fail(r, REPO_REFUSED, "%s %s", name, (const char *)arg) : REPO_OK;
-}
-
 static int change(struct archive *own, size_t i, void *arg)
 {
 	char *name = mem_fmt("c/%zu", i);
-	bool fine = repo_put(own->repo, name, BYTES_LIT("x")) == REPO_OK && repo_delete(own->repo, name) == REPO_REFUSED &&
+	bool fine = repo_put(own->repo, name, BYTES_LIT("x")) == REPO_REFUSED && repo_delete(own->repo, name) == REPO_REFUSED &&
 	            repo_discard(own->repo, name) == REPO_REFUSED && repo_purge(own->repo, name) == REPO_REFUSED &&
 	            strstr(repo_why(own->repo), arg) != NULL;
 
@@ -146,24 +139,23 @@ static int change(struct archive *own, size_t i, void *arg)
 	return !fine;
 }
 
-TEST(the_guard_sees_the_changes_of_all_threads)
+TEST(the_fence_stops_the_changes_of_all_threads)
 {
-	char text[] = "stays";
+	char text[] = "c/fenced";
 	struct repo_options o = { .fence = "c/fenced", .check_encryption = true };
 	struct buf why = { 0 };
 	char *url;
 
 	bench_open();
+	CHECK_INT(repo_put(bench.repo, text, BYTES_LIT("x")), REPO_OK);
 	repo_close(bench.repo);
 	o.url = url = mem_fmt("dir:%s/a", bench_dir);
 	bench.repo = repo_open(&o, &why);
-	repo_set_guard(bench.repo, refuse_deletes, text);
 	CHECK_INT(workers_run(&bench, 16, AT_ONCE, change, text), 0);
-	CHECK_INT(puts_asked, 16);
 	free(url);
 	bench_close();
 }
 
 CHECK_MAIN(X(calls_run_together_each_with_its_own_repo) X(nested_loops_share_one_bound) X(a_failure_ends_the_loop_and_reaches_the_caller) X(a_cause_that_is_left_with_the_caller_stays)
            X(all_errors_are_logged_and_the_cause_is_that_of_the_failed_call)
-           X(memory_bounds_the_threads_and_is_given_back) X(the_guard_sees_the_changes_of_all_threads))
+           X(memory_bounds_the_threads_and_is_given_back) X(the_fence_stops_the_changes_of_all_threads))
