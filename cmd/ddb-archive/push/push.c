@@ -12,6 +12,7 @@
 #include "data/attr.h"
 #include "data/lineage.h"
 #include "folder/folder.h"
+#include "folder/rows.h"
 #include "folder/tables.h"
 #include "format/workers.h"
 #include "pitr/pitr.h"
@@ -98,7 +99,8 @@ void push_end(struct push *p)
 
 struct loading {
 	struct push *p;
-	bool all; /* otherwise only the partitions that are new to this process */
+	bool all;    /* otherwise only the partitions that are new to this process */
+	bool is_new; /* the archive has nothing of the table.  In an empty folder each chain would cost listings */
 };
 
 static int load_part(struct archive *a, size_t i, void *arg)
@@ -106,16 +108,21 @@ static int load_part(struct archive *a, size_t i, void *arg)
 	const struct loading *l = arg;
 	const struct push_part o = { a, l->p, &l->p->location.part[i], &l->p->chain[i], .lock = NULL };
 
+	if (l->is_new && o.c->table == 0) {
+		*o.c = (struct chain){ .table = l->p->location.table.id, .group = o.at->group };
+		return 0;
+	}
 	return l->all || o.c->table == 0 ? push_part_load(&o) : 0;
 }
 
 /* The chains are loaded again if the table's row shows that another process has changed them. */
 static int load_state(struct archive *a, struct push *p)
 {
-	struct loading l = { p, p->outcome != 0 };
+	struct loading l = { p, p->outcome != 0, .is_new = false };
 	struct coverage row;
 	int code = tables_get(a, p->location.table.id, &row);
 
+	l.is_new = code == 0 && rows_get(a, NULL, COVERAGE_KEY, row.table) == DDB_EXIT_NEGATIVE;
 	if (!push_has_staged(p))
 		l.all |= push_commit_losses(&row) != p->losses || row.slots > push_slots(p);
 	if (l.all) {
