@@ -8,6 +8,7 @@
 #define AT_ONCE 4
 
 static pthread_barrier_t barrier;
+static atomic_uint running, calls;
 
 static int meet(struct archive *own, size_t i, void *arg)
 {
