@@ -13,6 +13,7 @@
 #include "home/home.h"
 #include "home/home_rescue.h"
 #include "keys/key_scan.h"
+#include "timeline/claim_row.h"
 
 #define KEYS_MAX 10000 /* in a file; damaged objects may name any */
 
@@ -143,7 +144,10 @@ static int count(struct archive *a, struct cron *cron, struct key_usage *out)
 
 bool key_usage_awaits_adoption(const struct archive *a)
 {
-	return home_has(a->home, HOME_RESCUE_PREDECESSOR);
+	struct claim_row row;
+
+	claim_row_read_copy(a, &row);
+	return row.claim.fork.parent[0] != '\0' || home_has(a->home, HOME_RESCUE_PREDECESSOR);
 }
 
 /* The counts of a home take turns, so that an earlier one cannot replace the result of a later one. */
@@ -153,7 +157,8 @@ int key_usage_count(struct archive *a, struct cron *cron, struct key_usage *out)
 
 	*out = (struct key_usage){ .began = 0 };
 	if (key_usage_awaits_adoption(a)) {
-		log_err("the objects cannot be counted yet: the rescued cluster has not adopted its old archive; that "
+		log_err("the objects cannot be counted yet: after a rescue or a fork the cluster has not adopted its "
+		        "old archive; that "
 		        "happens once it runs, so see `ddb status`, and try again");
 		return DDB_EXIT_BUSY;
 	}

@@ -33,7 +33,7 @@ bool key_usage_get(struct bytes raw, struct key_usage *out); /* on failure out i
 /* The last count.  False: there is none, or the key file has changed since.  Call key_usage_fini in either case. */
 bool key_usage_load(struct archive *a, struct key_usage *out);
 void key_usage_forget(const struct archive *a); /* the archive has got objects that the last count lacks */
-/* After a rescue, a count would miss the objects of the old cluster until they are adopted.  So it is refused. */
+/* After a rescue or a fork, a count would miss the old timeline until that is adopted.  So it is rejected. */
 bool key_usage_awaits_adoption(const struct archive *a);
 /* Count now, and keep the result.  Call key_usage_fini in either case. */
 int key_usage_count(struct archive *a, struct cron *cron, struct key_usage *out);
