@@ -143,7 +143,7 @@ first_life() {
 	cp "$DDB_HOME/archive.key" "$TEMP/old.key"
 	first_life
 	lose_cluster
-	new_cluster b
+	DDB_HOME_WANTED=$TEMP/b cluster_start --replicas 1 --format-level 10 # so that its links are objects
 	ddb-archive key
 	run -0 ddb-archive recover --repo "dir:$TEMP/repo" --key-file "$TEMP/old.key"
 	assert_output --partial "so 1 backup and the earlier times of cluster $OLD stay behind in dir:$TEMP/repo"

@@ -135,27 +135,25 @@ last_inherited() { # TABLE
 }
 
 # bats test_tags=long
-@test "copy: an earlier commit serves if the copy lacks what prune has merged" {
-	local i
+@test "copy: a cluster with another key in the same repository hinders no recovery" {
 	two_states
-	new_cluster a
-	for i in $(seq 3 22); do
-		ddb put west "{\"id\":\"$i\"}"
-		ddb-archive push west
-	done
+	DDB_HOME_WANTED=$TEMP/other cluster_start --replicas 1
+	ddb-archive key
+	ddb config set archive "dir:$TEMP/repo"
+	ddb create secret --key id
+	ddb backup secret
 	ddb down
-	copy_all
-	ddb-archive prune --home "$TEMP/a"
-	cp -a "$TEMP/repo/$OLD/commit" "$TEMP/copy/$OLD"
 	new_cluster b
-	run ddb-archive recover --repo "dir:$TEMP/copy"
-	assert_equal "$(ddb scan west --count)" 22
+	run -2 ddb-archive recover --repo "dir:$TEMP/repo"
+	assert_line --regexp '[0-9a-f]{32}: cannot be read: .* key'
+	ddb-archive recover --repo "dir:$TEMP/repo" --cluster "$OLD"
+	assert_equal "$(ids east) / $(ids west)" '1 2 / 1 2'
 }
 
 # bats test_tags=long
 @test "copy: the commands of ddb-archive(8) make copies under load that verify and recover" {
 	local tool i
-	command -v rsync rclone >/dev/null || skip 'rsync or rclone is missing'
+	{ command -v rsync && command -v rclone; } >/dev/null || skip 'rsync or rclone is missing'
 	two_states
 	new_cluster a
 	for tool in rsync rclone; do
@@ -167,7 +165,8 @@ last_inherited() { # TABLE
 			wait $!
 		done
 		ddb-archive flush
-		wait_for eval "copy_with $tool && ddb-archive verify --repo dir:$TEMP/$tool"
+		wait_for copy_with $tool
+		ddb-archive verify --repo "dir:$TEMP/$tool"
 	done
 	ddb down
 	for tool in rsync rclone; do
@@ -209,6 +208,8 @@ copy_with() { # TOOL
 	touch "$TEMP/copy/$OLD/intent/${WEST##*/}-$1-$1-$2-0000000000000001"
 	recover_copy 3 --dry-run east west
 	assert_regex "$stderr" 'table west: records of unfinished transactions .* --inexact ignores them'
-	recover_copy 0 --inexact east west
+	recover_copy 0 --dry-run --inexact east west
+	touch "$TEMP/copy/$OLD"/owner/000000000000000{1..9} "$TEMP/copy/$OLD"/owner/000000000000000{a..f} # no doubt is left
+	recover_copy 0 east west
 	assert_equal "$(ids east) / $(ids west)" '1 2 / 1 2'
 }

@@ -212,7 +212,7 @@ static int plan_archive(struct config_edit *e, void *arg)
 	return code;
 }
 
-/* Only an archive in a directory is looked at.  format/predecessor.h of ddb-archive has the names. */
+/* This sees only the links of format 1, in a directory.  A home that links a predecessor also leaves a file. */
 static bool has_predecessor(const char *url, const struct config_edit *e)
 {
 	char timeline[HOME_TIMELINE_BYTES];
@@ -239,7 +239,8 @@ static void tell_consequences(const struct config_edit *e, const struct change *
 		log_info("note: the backups and earlier times in %s are not moved, and no longer pruned or listed; "
 		         "`ddb-archive list --repo URL` and `ddb-archive restore --repo URL` still reach them",
 		         old);
-	if (old != NULL && url != NULL && has_predecessor(old, e) && !has_predecessor(url, e))
+	if (old != NULL && url != NULL && strcmp(old, url) != 0 &&
+	    (home_has(e->home, "archive-state/adopted") || has_predecessor(old, e)) && !has_predecessor(url, e))
 		log_info("note: this cluster has the tables of a lost one; if %s has that one's archive, `ddb-archive "
 		         "adopt` inherits its backups and earlier times",
 		         url);

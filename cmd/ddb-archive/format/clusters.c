@@ -17,7 +17,8 @@ struct clusters { /* the caller frees v */
 	struct listed_cluster {
 		char id[CLUSTERS_ID_DIGITS + 1];
 		bool is_left_out;
-	} *v; /* all but the home's own */
+		bool is_unreadable; /* for lack of its key, say; that must not hinder the recovery of another one */
+	} *v;                       /* all but the home's own */
 	size_t n;
 	bool has_own;
 	int code;
@@ -167,73 +168,74 @@ static void remove_left_out(struct clusters *c)
 	c->n = kept > 0 ? kept : c->n;
 }
 
-static int narrow_down(struct clusters *c)
+static bool is_readable(const struct clusters *c, const struct listed_cluster *x)
 {
-	int code = 0;
+	struct archive view = predecessor_view(c->a, x->id);
 
-	for (size_t i = 0; i < c->n && code == 0; i++)
-		code = leave_out_unused(c->a, &c->v[i]);
-	remove_left_out(c);
-	for (size_t i = 0; i < c->n && code == 0; i++)
-		code = leave_out_replaced(c, c->v[i].id);
-	remove_left_out(c);
-	return code;
+	return folder_try_refresh(&view) == REPO_OK;
 }
 
-/* Append the i-th cluster's id, its last time, and its predecessors.  *follows: `id` is one of those. */
-static int describe_cluster(const struct clusters *c, size_t i, const char *id, struct buf *out, bool *follows)
+/* After a failure more clusters are left, and the operator chooses. */
+static void narrow_down(struct clusters *c)
 {
-	struct archive view = predecessor_view(c->a, c->v[i].id);
-	uint64_t end = 0;
-	struct predecessor_walk w = predecessor_walk_begin(&view);
+	for (struct listed_cluster *x = c->v; x < c->v + c->n; x++)
+		x->is_unreadable = !is_readable(c, x) || leave_out_unused(c->a, x) != 0;
+	remove_left_out(c);
+	for (struct listed_cluster *x = c->v; x < c->v + c->n; x++)
+		if (!x->is_unreadable)
+			leave_out_replaced(c, x->id);
+	remove_left_out(c);
+}
 
-	if (w.code == 0)
-		w.code = predecessor_last_written(&view, &end);
-	buf_fmt(out, "%s: %s", view.id, end > 0 ? "last archived " : "no backup, and no continuous archiving");
+/* The cluster's id, its last time, and its predecessors, for the caller to free.  *follows: `id` is one of those. */
+static char *describe_cluster(const struct clusters *c, const struct listed_cluster *x, const char *id, bool *follows)
+{
+	struct archive view = predecessor_view(c->a, x->id);
+	struct predecessor_walk w;
+	struct buf out = { 0 };
+	uint64_t end = 0;
+
+	if (!is_readable(c, x) || predecessor_last_written(&view, &end) != 0)
+		return mem_fmt("%s: cannot be read: %s", x->id, repo_why(view.repo));
+	buf_fmt(&out, "%s: %s", x->id, end > 0 ? "last archived " : "no backup, and no continuous archiving");
 	if (end > 0)
-		timestamp_print_seconds(out, end);
-	*follows = false;
-	while (predecessor_walk_next(&w)) {
-		buf_fmt(out, "%s%s", w.done == 1 ? "; successor of " : ", ", w.view.id);
+		timestamp_print_seconds(&out, end);
+	for (w = predecessor_walk_begin(&view); predecessor_walk_next(&w);) {
+		buf_fmt(&out, "%s%s", w.done == 1 ? "; successor of " : ", ", w.view.id);
 		*follows |= strcmp(w.view.id, id) == 0;
 	}
-	return predecessor_walk_end(&w);
+	predecessor_walk_end(&w);
+	buf_u8(&out, 0);
+	return (char *)out.p;
 }
 
 static int ask_for_one(const struct clusters *c)
 {
-	struct buf line = { 0 };
-	bool follows;
-	int code = 0;
-
 	log_err("the repository has several clusters: name one with --cluster");
-	for (size_t i = 0; i < c->n && code == 0; i++) {
-		buf_clear(&line);
-		code = describe_cluster(c, i, "", &line, &follows);
-		if (code == 0)
-			log_err("%.*s", BYTES_ARG(line));
+	for (const struct listed_cluster *x = c->v; x < c->v + c->n; x++) {
+		char *line = describe_cluster(c, x, "", &(bool){ false });
+
+		log_err("%s", line);
+		free(line);
 	}
-	buf_fini(&line);
-	return code != 0 ? code : DDB_EXIT_USAGE;
+	return DDB_EXIT_USAGE;
 }
 
 int clusters_warn_of_successors(struct archive *a, const char *id)
 {
 	struct clusters c = { .a = a };
-	struct buf line = { 0 };
 	int code = list_clusters(&c);
 
-	for (size_t i = 0; i < c.n && code == 0; i++) {
-		bool follows;
+	for (const struct listed_cluster *x = c.v; x < c.v + c.n; x++) {
+		bool follows = false;
+		char *line = strcmp(x->id, id) != 0 ? describe_cluster(&c, x, id, &follows) : NULL;
 
-		buf_clear(&line);
-		code = describe_cluster(&c, i, id, &line, &follows);
-		if (code == 0 && follows)
+		if (follows)
 			log_warn("cluster %s has a successor, whose writes it lacks; unless that is a rehearsal or a "
-			         "clone, give --cluster %.*s",
-			         id, BYTES_ARG(line));
+			         "clone, give --cluster %s",
+			         id, line);
+		free(line);
 	}
-	buf_fini(&line);
 	free(c.v);
 	return code;
 }
@@ -251,7 +253,7 @@ int clusters_find_lost(struct archive *a, const struct archive_options *o, const
 	if (code == 0)
 		code = list_clusters(&c);
 	if (code == 0 && c.n > 1)
-		code = narrow_down(&c);
+		narrow_down(&c);
 	if (code == 0 && c.n == 0) {
 		if (o->repo != NULL)
 			log_err("--repo %s has no archive of another cluster; a repository has a folder whose name is "

@@ -267,7 +267,7 @@ int predecessor_read_fate(struct archive *a, const struct predecessor *p, enum p
 	uint64_t serial;
 	int code = read_serial(&view, &serial);
 
-	if (code == 0 && !p->is_partial)
+	if (code == 0 && !p->is_partial && (p->is_fork || folder_try_refresh(&view) != REPO_NO_KEY))
 		code = has_later_history(a, p, &is_later);
 	if (serial >= HEARTBEAT_TAKE_OVER)
 		*out = PREDECESSOR_TAKEN_OVER;

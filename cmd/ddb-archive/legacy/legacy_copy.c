@@ -31,8 +31,8 @@ static int has_later_log(struct archive *a, const struct inventory *i, bool *has
 
 /*
  * Each round replaces the object with the shared times.  A slow copy misses that, because it is gone before its turn.
- * A copy without deletions has all of them, and also the intents that were resolved long ago.  No name tells those from
- * an intent that still applies.
+ * A copy without deletions has several, and perhaps intents that were resolved long ago.  The converter ignores those
+ * only if the evidence is much stronger.
  */
 int legacy_copy_check(struct legacy_copy *c, uint64_t table, bool is_continuous)
 {

@@ -12,6 +12,7 @@
 
 #define READS_MAX 16                       /* a writer may replace the object between the listing and the get */
 #define NOTICE_US (60 * UINT64_C(1000000)) /* a dropped table may have lived so long after its last round */
+#define REPLACED_MAX 12 /* writers leave four heartbeats and one object chains/TIME, and a few more if they die */
 #define SURVEY_PAGE 1000
 #define SURVEY_OBJECTS_MAX 20000 /* of snapshots and segments */
 
@@ -144,6 +145,15 @@ static enum repo_result survey_all(struct archive *a, struct row_list *markers)
 	return r == REPO_OK ? s.result : r;
 }
 
+static size_t count_markers(const struct row_list *markers, const char *dir)
+{
+	char *end = mem_fmt("%s\x7f", dir);
+	size_t n = row_list_seek(markers, end) - row_list_seek(markers, dir);
+
+	free(end);
+	return n;
+}
+
 static enum repo_result list_markers(struct archive *a, struct legacy_heads *heads, uint64_t table,
                                      struct row_list *markers)
 {
@@ -154,6 +164,8 @@ static enum repo_result list_markers(struct archive *a, struct legacy_heads *hea
 		r = legacy_objects_list(a, dirs[i], "", markers);
 	if (r == REPO_OK && strcmp(a->id, a->timeline) != 0) /* about its own tables a cluster asks the catalogue */
 		r = legacy_objects_list(a, "chains/", "", markers);
+	if (r == REPO_OK && strcmp(a->id, a->timeline) != 0 && count_markers(markers, "intent/") > 0)
+		r = legacy_objects_list(a, "owner/", "", markers);
 	return r == REPO_OK ? legacy_objects_read_heads(a, heads, markers) : r;
 }
 
@@ -274,14 +286,27 @@ static void add_shared_marker(struct coverage *c, const struct manifest_row *m)
 }
 
 /*
+ * The markers for these conclusions are listed only in the folder of another cluster.
+ *
  * In a bucket the rounds follow all tables, so a table that a later round has released was dropped.  Only those rounds
  * store chains/TIME, which tells them apart even in a copy on another kind of storage.
+ *
+ * A replica that gets no deletions has all intents that were ever resolved, and they would leave the table nothing but
+ * its first moment.  No name tells which ones still apply.  But the leaders have vouched for the transactions up to the
+ * table's time, and that is wrong only if a clock was set back just before the cluster was lost.
  */
-static bool has_followed_all(const struct row_list *markers)
+static void conclude(struct conversion *x, const struct row_list *markers)
 {
-	size_t i = row_list_seek(markers, "chains/");
+	size_t rounds = count_markers(markers, "chains/"), kept = 0;
 
-	return i < markers->n && bytes_starts(bytes_str(row_list_at(markers, i).key), BYTES_LIT("chains/"));
+	if (x->is_released && x->c.dropped == 0 && rounds > 0)
+		x->c.dropped = x->c.time + NOTICE_US;
+	if (rounds + count_markers(markers, "owner/") <= REPLACED_MAX)
+		return;
+	for (size_t i = 0; i < x->c.intents; i++)
+		if (x->c.intent[i].last > x->c.time)
+			x->c.intent[kept++] = x->c.intent[i];
+	x->c.intents = kept;
 }
 
 static void convert_table(uint64_t table, struct bytes times, const struct row_list *markers, struct row_list *out)
@@ -304,8 +329,7 @@ static void convert_table(uint64_t table, struct bytes times, const struct row_l
 
 		add_shared_marker(&x.c, &m);
 	}
-	if (x.is_released && x.c.dropped == 0 && has_followed_all(markers))
-		x.c.dropped = x.c.time + NOTICE_US;
+	conclude(&x, markers);
 	if (x.is_expired) {
 		uint64_t dropped = x.c.dropped > 0 ? x.c.dropped : MAX(x.c.time, 1);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
@@ -107,7 +108,10 @@ static int commit_adoption(struct archive *own, struct adoption *x)
 	if (code == 0 && x->links_cluster) {
 		char *event = mem_fmt("the timeline %s continues the archive %s, which it only reads", own->id,
 		                      x->old->id);
+		char *hint = archive_state_file(own, "adopted"); /* for `ddb config set archive` */
 
+		file_replace(hint, BYTES_NONE, 0);
+		free(hint);
 		log_mute(true); /* this event is no warning */
 		archive_event(own, bytes_str(event));
 		log_mute(false);

@@ -201,7 +201,7 @@ static int check_legacy(struct recover_copy *c, struct recover_plan *p)
 	int code = legacy_copy_begin(&old);
 
 	for (const struct recover_plan_table *s = p->v; s < p->v + p->n && code == 0; s++)
-		if (is_restored_from(c, s))
+		if (is_restored_from(c, s) || (s->how == RECOVER_PLAN_NONE && strcmp(s->cluster, c->a.id) == 0))
 			code = legacy_copy_check(&old, s->coverage.table, s->recovery || c->a.archives_all);
 	p->incomplete |= old.is_suspect;
 	return code;
