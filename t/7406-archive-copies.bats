@@ -204,8 +204,8 @@ copy_with() { # TOOL
 	copy_all
 	cp -a "$TEMP/early/$OLD/reach" "$TEMP/copy/$OLD"
 	mkdir -p "$TEMP/copy/$OLD/intent"
-	set -- "$(basename "$TEMP/early/$OLD"/reach/*)" "$(basename "$TEMP/repo/$OLD"/reach/*)"
-	touch "$TEMP/copy/$OLD/intent/${WEST##*/}-$1-$1-$2-0000000000000001"
+	set -- "$(basename "$TEMP/early/$OLD"/reach/*)"
+	touch "$TEMP/copy/$OLD/intent/${WEST##*/}-$1-$1-$(printf %016x $((0x$1 + 1)))-0000000000000001"
 	recover_copy 3 --dry-run east west
 	assert_regex "$stderr" 'table west: records of unfinished transactions .* --inexact ignores them'
 	recover_copy 0 --dry-run --inexact east west
