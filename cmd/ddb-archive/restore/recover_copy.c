@@ -170,13 +170,19 @@ static int try_commit(struct recover_copy *c, const struct recover_plan_table *s
 }
 
 /* Find the latest time up to s->time that any commit can restore.  Each step leaves a missing object behind. */
-static int check_table(struct recover_copy *c, struct recover_plan_table *s)
+static int check_table(struct recover_copy *c, struct recover_plan *p, struct recover_plan_table *s)
 {
 	uint64_t serial = UINT64_MAX, older = 0, time = 0;
 	int code = folder_pin(&c->a, s->commit = c->base);
 
 	if (code == 0)
 		code = try_commit(c, s, true, &s->checked, &older);
+	if (code == 0 && s->checked < s->time && !s->is_cut) {
+		log_err("table %s: the archive %s is incomplete: objects that its newest manifest names are missing; "
+		        "looking for an earlier state that is complete",
+		        s->name, c->a.id);
+		p->incomplete = true;
+	}
 	while (code == 0 && older > 0 && s->checked < s->time) {
 		if ((code = go_back(c, MIN(older, serial - 1), &serial)) == DDB_EXIT_NEGATIVE)
 			return 0;
@@ -220,15 +226,10 @@ int recover_copy_fit(struct recover_copy *c, struct recover_plan *p)
 			return check_legacy(c, p);
 		is_settled = true;
 		for (struct recover_plan_table *s = p->v; s < p->v + p->n && code == 0; s++) {
-			if (!is_restored_from(c, s) || s->checked == s->time || (code = check_table(c, s)) != 0 ||
+			if (!is_restored_from(c, s) || s->checked == s->time || (code = check_table(c, p, s)) != 0 ||
 			    s->checked == s->time)
 				continue;
-			if (!s->is_cut)
-				log_err("table %s: the archive %s is incomplete: objects that its manifest names are "
-				        "missing, so only an earlier state can be recovered, if any",
-				        s->name, c->a.id);
 			recover_plan_exclude(s, s->checked);
-			p->incomplete = true;
 			is_settled = false;
 		}
 	}

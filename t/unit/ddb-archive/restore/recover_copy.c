@@ -98,24 +98,28 @@ TEST(an_upload_shows_that_commits_are_missing_unless_it_was_meant_for_the_next_o
 	bench_close();
 }
 
-static int renew_pages(struct archive *a, void *arg)
+/* So many changes go into pages at once. */
+static int add_ballast(struct archive *a, void *arg)
 {
+	int code = 0;
+
 	(void)arg;
-	folder_renew(a, FOLDER_NEW_PAGES);
-	return 0;
+	for (unsigned i = 0; i < 10000 && code == 0; i++)
+		code = rows_put_head(a, ITEM_EMPTY, "state/%0400u", i);
+	return code;
 }
 
 TEST(a_commit_needs_one_copy_of_each_page)
 {
 	archive_rounds();
-	CHECK_INT(folder_commit(&bench, renew_pages, NULL), 0);
+	CHECK_INT(folder_commit(&bench, add_ballast, NULL), 0);
 	put_slots(3 * ROUND + 1, 3 * ROUND + 1);
 	put_coverage((struct coverage){ .floor = 500, .time = (3 * ROUND + 1) * 1000, .followed = true });
 	shell("rm page/*-a");
 	CHECK_STR(recovered(), "a=18001 ");
 	shell("rm page/*-b");
 	CHECK_STR(recovered(), "a=18000 incomplete");
-	shell("cd commit && rm $(ls | tail -n +4)");
+	shell("cd commit && rm $(ls | tail -n +3)");
 	CHECK_STR(recovered(), "failed ");
 	bench_close();
 }
