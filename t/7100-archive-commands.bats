@@ -155,7 +155,7 @@ names_key() { # TABLE
 	# A snapshot with a missing part does not count.
 	rm "$part"
 	run -0 ddb-archive prune --keep-within 1ms
-	assert_equal "$(objects)" "${before/$part$'\n'/}"
+	assert_equal "$(objects)" "$(grep -vxF "$part" <<<"$before")"
 }
 
 @test "prune: ends after --max-delete objects with 3, and goes on the next time" {

@@ -103,8 +103,8 @@ merges() {
 
 # bats test_tags=long
 @test "merge: scrub and an incremental export read an encrypted merged segment, and a backup keeps it" {
-	begin
-	ddb-archive key
+	local slot
+	KEYED=true begin
 	merges
 	quiet ddb-scrub run --level reference
 	ddb-archive export things --bucket test --prefix out --incremental-from "$MIDDLE"
@@ -114,8 +114,9 @@ merges() {
 	ddb-archive prune
 	ddb-archive snapshot things
 	assert [ "$(objects)" -le 4 ]
+	slot=$(merged)
 	ddb-archive prune --keep-within 1ms
-	assert_equal "$(merged | wc -l)" 1
+	assert_equal "$(ddb-archive list things --segments --json | jq -s 'last.slot')" "$slot"
 	quiet ddb-archive verify
 	ddb restore "$BACKUP" --as copy
 	assert_equal "$(ddb scan copy | jq .id | sort | xargs)" '1 2'
@@ -191,6 +192,7 @@ is_closed_to_old_key() {
 	run -1 ddb-archive restore things --print
 	run -1 ddb-archive verify
 	assert_output --partial "$name is damaged"
+	run -8 ddb-archive restore things --print
 	run -0 ddb-archive mend
 	assert_output --partial 'are lost'
 	restores 22
