@@ -80,6 +80,7 @@ all_but() { # POINT
 	is scrub pending
 	touch -d '9 days ago' a/started
 	mend scrub
+	rm -f a/archive-state/verify # the agent has checked the archive since
 	mend verify
 	mend drill
 	sed -i 's/^exit 0/exit 1/' a/archive-state/drill

@@ -203,6 +203,7 @@ unreadable() { # FILE
 	no_single_read_costs
 }
 
+# shellcheck disable=SC2030
 # bats test_tags=long
 @test "damage: in format 1, no single read that fails costs a time, an object or a backup" {
 	no_single_read_costs --format-level 10
@@ -218,6 +219,7 @@ no_single_read_costs() { # [OPTION...]
 	for ((n = 1; ; n++)); do                         # until a run makes fewer reads
 		DDB_FAULT=repo.read:EIO:$n run ddb-archive mend --backups passing
 		assert_equal "$(state "$ARN")" AVAILABLE
+		# shellcheck disable=SC2031
 		[[ $output == *'fault repo.read'* ]] || break
 	done
 	assert_success

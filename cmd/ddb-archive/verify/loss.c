@@ -22,12 +22,17 @@ bool loss_is_decidable(const struct loss *l)
 
 /* --- one time ----------------------------------------------------------------------------------------------------- */
 
+/*
+ * A plan ends with the first segment that begins after its time.  A restore needs that one only to release a lock.  For
+ * a backup we know up to when it does so.  For any other time we assume that it does.
+ */
 static int check_row(void *arg, const struct manifest_row *row)
 {
 	struct loss *l = arg;
 	struct bytes why = faults_why(l->f, row->object);
 
-	if (row->object == NULL)
+	if (row->object == NULL ||
+	    (l->finished > 0 && row->head.n > 0 && attr_number(row->head, "FirstTime") > l->finished))
 		return 0;
 	if (l->needed != NULL)
 		row_list_put(l->needed, &(struct manifest_row){ row->object, .head = ITEM_EMPTY });
@@ -43,6 +48,7 @@ static int check_plan(struct loss *l, struct restore_plan *p, bool *is_lost)
 	int code;
 
 	p->is_thorough = l->is_thorough;
+	l->finished = p->until;
 	code = restore_plan_make(l->a, l->i, p);
 	*is_lost = restore_plan_each_row(p, check_row, l) != 0;
 	if (*is_lost || code != DDB_EXIT_WINDOW)

@@ -20,6 +20,7 @@ struct loss {
 
 	char why[COVERAGE_WHY_MAX]; /* the cause of the last loss */
 	uint64_t missing_key;       /* as in struct faults_search, for the objects that a restore reads */
+	uint64_t finished;          /* private */
 };
 
 /*

@@ -129,6 +129,7 @@ TEST(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
 	BENCH_IN_BOTH_FORMATS {
 		put_history();
 		put_backup("00000000000001-00000000", 3000);
+		put_backup("00000000000004-00000000", 3500);
 		put_backup("00000000000002-00000000", 8000);
 		put_backup("00000000000003-00000000", 9500);
 		save_objects();
@@ -136,6 +137,7 @@ TEST(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
 		CHECK(check(NONE) > 0);
 		CHECK_STR(lost_times(), "3000-9500 ");
 		CHECK(!is_lost("00000000000001-00000000") && is_lost("00000000000002-00000000") && !is_lost("00000000000003-00000000"));
+		CHECK_INT(is_lost("00000000000004-00000000"), bench.cluster.level < FORMAT_LEVEL_MANIFEST); /* only a row tells when it begins */
 		CHECK(strstr(alarm_text(), "table t, partition 7") && strstr(alarm_text(), "nightly (00000000000002-00000000)"));
 		restore_objects();
 		CHECK_INT(check(NONE), 0);
@@ -158,8 +160,13 @@ TEST(every_time_that_is_still_offered_restores_whichever_two_objects_are_damaged
 			bench_spoil(k < 6 ? LOG(1 + 3 * k) : PART(k == 6 ? 1 : 10), i == 1);
 		CHECK(check(ALL) > 0);
 		CHECK_INT(tables_get(&bench, TABLE, &c), 0);
-		for (uint64_t time = 500; time <= 18000; time += 500)
-			CHECK_INT(items_at(time)[0] == 'a', coverage_range_at(&c, COVERAGE_DAMAGE, time) == NULL);
+		for (uint64_t time = 500; time <= 18000; time += 500) {
+			bool is_offered = coverage_range_at(&c, COVERAGE_DAMAGE, time) == NULL;
+
+			/* Between two segments a restore needs the later one if an item is locked, so such a time may be left out. */
+			if (is_offered || time % 3000 != 500)
+				CHECK_INT(items_at(time)[0] == 'a', is_offered);
+		}
 		coverage_fini(&c);
 		bench_close();
 	}
