@@ -345,8 +345,8 @@ begins_after() { # TIME
 	ddb-archive verify --repo "dir:$repo"
 	run -1 ddb-archive recover --repo "dir:$repo"
 	assert_output --partial 'has no archive of another cluster'
-	mkdir "$repo/$other"
-	touch "$repo/0" "$repo/$other/object"
+	mkdir -p "$repo/$other/access"
+	touch "$repo/0" "$repo/$other/access/0000000000000001"
 	for command in list verify drill; do
 		run -1 ddb-archive "$command" --repo "dir:$repo"
 		assert_output --partial "no archive of this cluster, only of $other"

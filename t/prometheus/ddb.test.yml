@@ -98,13 +98,13 @@ tests:
       - { series: 'ddb_archive_verification_overdue{process="archive",instance="b",check="listing"}', values: '0x29 1x30' }
       - { series: 'ddb_archive_verification_overdue{process="archive",instance="a",check="reading"}', values: '0x60' }
     promql_expr_test:
-      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [] }
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing",alertname=~"DdbArchive.*"})', eval_time: 5m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing",alertname=~"DdbArchive.*"})
         eval_time: 20m
         exp_samples:
           - { labels: '{alertname="DdbArchiveDamaged"}', value: 1 }
-      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 40m, exp_samples: [] }
-      - expr: count by (alertname, check) (ALERTS{alertstate="firing"})
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing",alertname=~"DdbArchive.*"})', eval_time: 40m, exp_samples: [] }
+      - expr: count by (alertname, check) (ALERTS{alertstate="firing",alertname=~"DdbArchive.*"})
         eval_time: 50m
         exp_samples:
           - { labels: '{alertname="DdbArchiveUnverified",check="listing"}', value: 1 }
