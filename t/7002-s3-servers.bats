@@ -81,11 +81,9 @@ server_dies() {
 	assert_equal "$(ddb-archive restore things --print | wc -l)" "$(ddb scan things | wc -l)"
 }
 
-# A server that ignores If-Match is refused.
-rewrite() { # EXIT-CODE...
+rewrite() {
 	ddb-archive key
-	run ddb-archive key --rewrite
-	assert_regex " $* " " $status "
+	ddb-archive key --rewrite
 	quiet ddb-archive verify things
 	assert_equal "$(ddb-archive restore things --print | wc -l)" "$(ddb scan things | wc -l)"
 }
@@ -96,7 +94,7 @@ rewrite() { # EXIT-CODE...
 	archive_restore_export
 	refusals
 	server_dies
-	rewrite 0 2
+	rewrite
 }
 
 @test "archive: in SeaweedFS" {
@@ -107,7 +105,7 @@ rewrite() { # EXIT-CODE...
 	refute_output --partial 'does not confirm'
 	archive_restore_export
 	refusals
-	rewrite 0
+	rewrite
 	# It needs 20 s to come back.
 	[ -z "${SOAK:-}" ] || server_dies
 }

@@ -50,6 +50,27 @@ plain_objects() {
 	search_with grep -rLa '^ddb sealed 1$' "$DDB_HOME/archive"
 }
 
+counted_sizes() {
+	ddb-archive key --count --json | jq -r 'select(.size > 0) | "\(.key) \(.size)"' | sort
+}
+
+# The same by the first bytes of each object.
+stored_sizes() {
+	objects ! -name notes.txt | python3 -c '
+import collections, sys
+sizes = collections.Counter()
+for name in sys.stdin.read().split():
+    data = open(name, "rb").read()
+    sizes[data[13:21].hex() if data.startswith(b"ddb sealed 1\n") else "none"] += len(data)
+for key in sizes:
+    print(key, sizes[key])' | sort
+}
+
+# The objects of the folder that the bucket has got such requests for, apart from heartbeats of format 1.
+requested() { # METHOD WHAT-FOLLOWS-THE-NAME
+	sed -En "\|/owner/|d; s|^$1 (/test/x/[0-9a-f]{32}/[^? ]*)$2.*|\1|p" "$FAKE/seen" | sort -u
+}
+
 has_metric() { # PATTERN
 	has_output -E "^$1" ddb metrics
 }
@@ -99,8 +120,11 @@ scratch_of() { # COMMAND...
 	refute has_metric ddb_archive_key
 	three_keys
 	assert_equal "$(states)" 'current old plain'
-	assert_equal "$(ddb-archive key --count --json | jq 'select(.key == "none").size')" \
-		"$(plain_objects | xargs cat | wc -c)"
+	ddb down
+	echo foreign >"$(echo "$DDB_HOME"/archive/????????????????????????????????)/notes.txt"
+	assert_equal "$(counted_sizes)" "$(stored_sizes)"
+	objects -name notes.txt -delete
+	cluster_start
 	has_metric "ddb_archive_key\{.*key=\"$NEW\".* 1$"
 	has_metric "ddb_archive_key_bytes\{.*key=\"$OLD\".* [1-9]"
 	has_metric 'ddb_archive_key_bytes\{.*key="none".* [1-9]'
@@ -115,6 +139,7 @@ scratch_of() { # COMMAND...
 
 	ddb-archive key --rewrite --quiet
 	assert_no_output plain_objects
+	assert_equal "$(stored_sizes | cut -d' ' -f1)" "$NEW"
 	assert_equal "$(states)" 'current recent'
 	has_metric "ddb_archive_key_bytes\{.*key=\"$OLD\".* 0$"
 	run -1 ddb-archive key --remove "$OLD"
@@ -172,48 +197,79 @@ scratch_of() { # COMMAND...
 	local fault
 	cluster_start
 	three_keys
-	# The probe's steps come first.
-	for fault in repo.swap:kill:3 repo.swapped:kill:2 repo.write:kill:6 rewrite.replaced:kill:1; do
+	for fault in repo.write:kill:3 rewrite.uploaded:kill:1 rewrite.replaced:kill:1 commit.stored:kill:2 commit.stored:kill:9; do
 		DDB_FAULT=$fault run -137 ddb-archive key --rewrite
 		is_sound 123
+		[ "$fault" != rewrite.uploaded:kill:1 ] || ddb-archive key # what it has uploaded is now garbage under an old key
 	done
+	ddb-archive key
 	DDB_FAULT=repo.write:ENOSPC:5 run -9 ddb-archive key --rewrite
-	DDB_FAULT=repo.swap:EINVAL run -2 ddb-archive key --rewrite
-	assert_output --partial 'cannot replace an object safely'
 	is_sound 123
 	ddb down
-	run -2 ddb-archive key --rewrite
-	assert_output --partial 'plain objects need a running cluster at format level 9'
-	ddb up -d --port "$DDB_PORT" 3>&-
 	ddb-archive key --rewrite
+	assert_equal "$(stored_sizes | wc -l)" 1
 	assert_no_output plain_objects
 	is_sound 123
 }
 
 # bats test_tags=long
-@test "archive keys: a rewrite brings back no object that is deleted or put anew meanwhile" {
-	local first
-	pause_at_first() { # of all objects, none of which has the first key; the probe swaps twice before
-		ddb-archive key
-		first=$(objects | LC_ALL=C sort | head -n 1)
-		rm -f "$TEMP/log"
-		DDB_FAULT=repo.swap:delay=3s:3 ddb-archive key --rewrite >"$TEMP/log" 2>&1 3>&- &
-		CHILD=$!
-		wait_for grep -q 'fault repo.swap' "$TEMP/log"
-	}
+@test "archive keys: format 1 is rewritten in place, and gets new objects after the upgrade" {
+	local before command
+	cluster_start --format-level 10
+	three_keys
+	before=$(objects -path '*/t/*/g/*' | sort)
+	DDB_FAULT=rewrite.overwritten:kill:3 run -137 ddb-archive key --rewrite
+	is_sound 123
+	ddb down
+	assert_equal "$(counted_sizes)" "$(stored_sizes)"
+	run -2 ddb-archive key --rewrite
+	assert_output --partial 'plain objects need a running cluster at format level 9'
+	cluster_start
+	ddb-archive key --rewrite
+	assert_equal "$(objects -path '*/t/*/g/*' | sort)" "$before"
+	assert_equal "$(stored_sizes | cut -d' ' -f1)" "$NEW"
+	is_sound 123
+
+	# Without the key of its objects nothing is repaired, pruned or rewritten.
+	cp "$DDB_HOME/archive.key" "$TEMP/keys"
+	ddb-archive key
+	sed -i 2d "$DDB_HOME/archive.key"
+	for command in verify 'mend --backups' 'prune --keep-within 1ms' 'key --rewrite'; do
+		# shellcheck disable=SC2086
+		run -5 ddb-archive $command
+		refute_output --regexp 'damaged|lost'
+	done
+	assert_equal "$(objects -path '*/t/*/g/*' | sort)" "$before"
+	ddb-archive key --add "$TEMP/keys"
+
+	ddb upgrade finish
+	put_song 4
+	NEW=$(ddb-archive key | cut -d' ' -f2)
+	ddb-archive key --rewrite
+	assert_no_output comm -12 - <(objects | sort) <<<"$before"
+	assert_equal "$(stored_sizes | cut -d' ' -f1)" "$NEW"
+	is_sound 1234
+	ddb-archive drill
+}
+
+# bats test_tags=long
+@test "archive keys: a rewrite brings back nothing that is pruned meanwhile" {
+	local before
 	cluster_start
 	three_keys
-	pause_at_first
+	ddb backup --delete "$(ddb backup --list --json | jq -r .BackupArn)"
+	ddb-archive snapshot music
+	DDB_FAULT=rewrite.uploaded:delay=5s:1 ddb-archive key --rewrite >"$TEMP/log" 2>&1 3>&- &
+	CHILD=$!
+	wait_for grep -q 'fault rewrite.uploaded' "$TEMP/log"
 	run -6 ddb-archive key --rewrite
-	rm "$first"
+	before=$(archive_rows t/)
+	ddb-archive prune --keep-within 1ms
+	differs "$before" archive_rows t/
+	before=$(archive_rows t/)
 	wait "$CHILD"
-	assert [ ! -e "$first" ]
-
-	pause_at_first
-	rm "$first"
-	echo other >"$first"
-	wait "$CHILD" || [ $? -eq 3 ]
-	assert_equal "$(<"$first")" other
+	assert_equal "$(archive_rows t/)" "$before"
+	is_sound 123
 }
 
 # bats test_tags=long
@@ -238,7 +294,7 @@ scratch_of() { # COMMAND...
 	refute_output --regexp 'damaged|lost'
 	assert_no_output comm -23 - <(objects -exec sha256sum {} + | sort) <<<"${before:?}"
 	run -5 ddb-archive key --rewrite
-	assert_output --partial "the key $OLD, which $DDB_HOME/archive.key lacks"
+	assert_output --partial "the key $OLD, which the key file does not have"
 
 	(umask 077 && printf '%064d\n' 7 >"$DDB_HOME/archive.key")
 	before=$(objects -exec sha256sum {} + | sort)
@@ -418,9 +474,37 @@ status_says() { # TEXT
 }
 
 # bats test_tags=long
-@test "archive keys: a bucket is rewritten only if it obeys If-Match, and loses the old versions" {
-	local repo how
+@test "archive keys: a bucket is counted with few requests, and a rewrite deletes the old versions" {
+	local repo
 	cluster_start
+	fake_start
+	repo=(--repo s3://test/x --endpoint "http://127.0.0.1:$(<"$FAKE/port")" --path-style)
+	fake_does versions
+	three_keys "${repo[@]}"
+	: >"$FAKE/seen"
+	assert_equal "$(states "${repo[@]}")" 'current old plain'
+	refute grep '^GET /test/x/[0-9a-f]*/t/' "$FAKE/seen"
+	: >"$FAKE/seen"
+	assert_equal "$(states "${repo[@]}")" 'current old plain'
+	refute grep '^GET /test/x/' "$FAKE/seen"
+
+	DDB_FAULT=rewrite.replaced:kill:1 run -137 ddb-archive key --rewrite "${repo[@]}"
+	ddb-archive key --rewrite "${repo[@]}"
+	assert_equal "$(states "${repo[@]}")" 'current recent'
+	assert_equal "$(requested 'DELETE' '\?versionId')" "$(requested DELETE ' ')"
+	assert_regex "$(requested DELETE ' ')" '/commit/.*/snap/'
+	is_sound 123 "${repo[@]}"
+
+	ddb-archive key "${repo[@]}"
+	fake_does 'versions locked'
+	run -3 ddb-archive key --rewrite "${repo[@]}"
+	assert_output --partial 'the bucket refuses to delete old versions'
+}
+
+# bats test_tags=long
+@test "archive keys: in format 1 a second count reads no object, and a killed rewrite leaves no old version" {
+	local repo
+	cluster_start --format-level 10
 	fake_start
 	repo=(--repo s3://test/x --endpoint "http://127.0.0.1:$(<"$FAKE/port")" --path-style)
 	fake_does versions
@@ -428,25 +512,11 @@ status_says() { # TEXT
 	assert_equal "$(states "${repo[@]}")" 'current old plain'
 	: >"$FAKE/seen"
 	assert_equal "$(states "${repo[@]}")" 'current old plain'
-	refute grep '^GET /test/x/' "$FAKE/seen"
+	assert_no_output requested GET ' '
 
-	for how in overwrite revives; do
-		fake_does "$how"
-		run -2 ddb-archive key --rewrite "${repo[@]}"
-		assert_output --partial 'the server ignores If-Match'
-	done
-	refute grep -E '^PUT /test/x/[0-9a-f]{32}/' "$FAKE/seen"
-	fake_does versions
-	DDB_FAULT=rewrite.replaced:kill:2 run -137 ddb-archive key --rewrite "${repo[@]}"
+	DDB_FAULT=rewrite.overwritten:kill:2 run -137 ddb-archive key --rewrite "${repo[@]}"
 	ddb-archive key --rewrite "${repo[@]}"
 	assert_equal "$(states "${repo[@]}")" 'current recent'
-	sed -i '\|/owner/|d' "$FAKE/seen"
-	assert_equal "$(sed -En 's|^DELETE (/test/x/[0-9a-f]{32}/[^?]*)\?versionId.*|\1|p' "$FAKE/seen" | sort)" \
-		"$(sed -En 's|^PUT (/test/x/[0-9a-f]{32}/[^ ]*) .*|\1|p' "$FAKE/seen" | sort)"
+	assert_equal "$(requested DELETE '\?versionId')" "$(requested PUT ' ')"
 	is_sound 123 "${repo[@]}"
-
-	ddb-archive key "${repo[@]}"
-	fake_does 'versions locked'
-	run -3 ddb-archive key --rewrite "${repo[@]}"
-	assert_output --partial 'the bucket refuses to delete old versions'
 }

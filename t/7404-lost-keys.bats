@@ -3,12 +3,13 @@
 load bash/helpers
 load bash/access_feed
 
+# The object with the newest records.  Older ones stay until the next prune.
 keyring() {
-	echo "$DDB_HOME"/archive/*/access/*
+	find "$DDB_HOME/archive" -path '*/access/*' -type f | sort | tail -n 1
 }
 
 is_not() { # KEYRING
-	[ -f "$(keyring)" ] && differs "$1" keyring
+	[ -f "$(keyring)" ] && differs "$1" keyring && [[ $(keyring) == */$(archive_rows access/)-* ]]
 }
 
 lose_cluster() {
@@ -34,7 +35,7 @@ lose_cluster() {
 	ddb policy mode log
 	ddb-archive push
 	roles=$(ddb role show deploy --json)
-	assert [ -f "$(keyring)" ]
+	assert_equal "$(archive_rows access/ | wc -l)" 1
 	run -0 ddb-archive status
 	assert_line --partial 'the users (2) and roles (1) with their policies, and the keys (2)'
 	lose_cluster
@@ -84,6 +85,7 @@ lose_cluster() {
 	ddb-archive mend
 	ddb-archive push
 	ddb-archive verify
+	ddb-archive prune # deletes the damaged object
 	ddb-archive verify --checksums
 
 	lose_cluster

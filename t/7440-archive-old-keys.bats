@@ -24,16 +24,14 @@ is_sound() {
 }
 
 snapshots() {
-	find "$DDB_HOME/archive" -name end | sort
+	ddb-archive list music --snapshots --json
 }
 
-@test "old keys: a snapshot and a prune leave nothing plain in a directory that cannot swap files" {
+@test "old keys: a snapshot and a prune leave nothing plain" {
 	local before
 	cluster_start --replicas 1
 	idle_table
 	ddb-archive key
-	export DDB_FAULT=repo.swap:EIO
-	run -2 ddb-archive key --rewrite
 	ddb-archive snapshot music
 	wait_for is_pruned_to current
 	is_sound
@@ -44,12 +42,30 @@ snapshots() {
 	run -2 ddb-archive snapshot --old-keys music
 }
 
+@test "old keys: a key leaves while a later old key is still needed, but not while a backup of an empty table is" {
+	local backup
+	cluster_start --replicas 1
+	ddb-archive key
+	ddb create empty --key id
+	backup=$(ddb backup empty)
+	idle_table
+	ddb-archive key
+	ddb-archive snapshot --old-keys
+	ddb-archive key
+	age_keys
+	is_pruned_to 'current old old'
+	is_pruned_to 'current old old'
+	ddb backup --delete "$backup"
+	wait_for is_pruned_to 'current old unused'
+	sed -i 3d "$DDB_HOME/archive.key"
+	is_sound
+}
+
 # bats test_tags=long
-@test "old keys: the agent frees a key in a bucket that ignores If-Match" {
+@test "old keys: the agent frees a key in a bucket" {
 	local old
 	expect_faults
 	bucket_start
-	fake_does revives
 	cluster_start --replicas 1
 	bucket_use
 	old=$(ddb-archive key | cut -d' ' -f2)
@@ -57,10 +73,9 @@ snapshots() {
 	idle_table
 	ddb-archive flush
 	ddb-archive key
-	run -2 ddb-archive key --rewrite
 	ddb down
 	age_keys
-	is_pruned_to 'current old'
+	wait_for is_pruned_to 'current old'
 	cluster_start
 	wait_for is_pruned_to 'current unused'
 	ddb-archive key --remove "$old"

@@ -75,7 +75,7 @@ int cmd_adopt(int argc, char **argv)
 		o.retry_ms = FENCE_RETRY_MS;
 	code = timeline_open(&a, &o);
 	if (code == 0)
-		code = clusters_find_lost(&a, &o, cluster, id);
+		code = clusters_find_lost(&a, &o, cluster, id, &(bool){ false });
 	old = predecessor_view(&a, id);
 	if (code == 0 && rescued)
 		code = fence(&old);

@@ -197,6 +197,8 @@ static int show_usage(const struct key_command *k, const struct key_usage *u)
 
 	for (size_t i = 0; repo_key_at(k->a.repo, i) != KEYRING_NONE; i++)
 		key_tally_add(&all, repo_key_at(k->a.repo, i), 0);
+	if (key_tally_has(&u->tally, KEYRING_NONE)) /* before the missing keys */
+		key_tally_add(&all, KEYRING_NONE, 0);
 	key_tally_merge(&all, &u->tally);
 	report_begin(&r, k->json);
 	for (size_t i = 0; i < all.n; i++) {
@@ -294,7 +296,7 @@ static void warn_of_kits(const struct key_command *k)
 	int status;
 
 	if (!k->o.quiet)
-		log_info("after the rewrite, recovery kits and key files without the key " KEYRING_ID
+		log_warn("after the rewrite, recovery kits and key files without the key " KEYRING_ID
 		         " no longer open the archive",
 		         repo_key(k->a.repo));
 	if (k->o.key_file == NULL && home_has(k->a.home, SETTINGS_COPY_DIR SETTINGS_COPY_KIT) &&

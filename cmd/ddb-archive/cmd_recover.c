@@ -51,6 +51,12 @@ static int read_access(struct recover *r, const char *attempted)
 
 		code = access_object_get(&older, &r->access);
 	}
+	if (code == DDB_EXIT_REFUSED && r->plan.n > 0) { /* they have changed since the kit was saved */
+		log_err("the users, roles and keys are left out, because they cannot be read");
+		access_object_fini(&r->access);
+		r->plan.incomplete = true;
+		code = 0;
+	}
 	return code;
 }
 
@@ -181,7 +187,7 @@ static const char *leave_out(struct recover_plan_table *s, const char *result)
 	return result;
 }
 
-/* Returns the text for the column `result`.  If the archive is damaged, fall back to an earlier backup. */
+/* Returns the text for the column `result`.  If an object is damaged or its key is missing, try an earlier backup. */
 static const char *recover_table(struct recover *r, struct recover_plan_table *s)
 {
 	bool is_whole = !s->is_cut;
@@ -204,7 +210,8 @@ static const char *recover_table(struct recover *r, struct recover_plan_table *s
 	} else if (r->dry) {
 		return "planned";
 	} else {
-		while (((code = restore_one(r, s)) == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW) &&
+		while (((code = restore_one(r, s)) == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW ||
+		        code == DDB_EXIT_REFUSED) &&
 		       recover_plan_fall_back(s))
 			is_whole = false;
 		if (code == 0 && s->partial)
@@ -371,7 +378,7 @@ int cmd_recover(int argc, char **argv)
 	r.plan.names_n = (size_t)(argc - i);
 	code = timeline_open(&a, &o);
 	if (code == 0)
-		code = clusters_find_lost(&a, &o, cluster, id);
+		code = clusters_find_lost(&a, &o, cluster, id, &r.plan.incomplete);
 	if (code == 0 && cluster != NULL)
 		code = clusters_warn_of_successors(&a, id);
 	r.old = predecessor_view(&a, id);

@@ -50,20 +50,22 @@ static struct listing_folder *find_folder(struct listing *l, const char *id)
 }
 
 /*
- * A predecessor that goes on may make a key that this cluster never gets, which must not fail all listings.  Any other
- * key may arrive at any time.  link: NULL for the own folder.
+ * A predecessor that goes on may make a key that this cluster never gets, which must not fail all listings.  Nor
+ * must the records that follow readable ones, because the recovery kit may be older than they are.  Any other key may
+ * arrive at any time.  link: NULL for the own folder.
  */
 static bool awaits_key(const struct predecessor *link, struct records *l)
 {
-	bool awaits = false;
+	bool awaits = false, follows_readable = false;
 
 	for (struct record *r = l->v; r < l->v + l->n; r++) {
 		if (r->code == DDB_EXIT_REFUSED && link != NULL &&
-		    (link->is_fork || predecessor_has_later_id(link, r->id))) {
+		    (link->is_fork || follows_readable || predecessor_has_later_id(link, r->id))) {
 			log_warn("%s of the timeline %s cannot be read, and is not listed", r->id, r->folder);
 			r->code = DDB_EXIT_IO;
 		}
 		awaits |= r->code == DDB_EXIT_REFUSED;
+		follows_readable |= r->code == 0;
 	}
 	return awaits;
 }

@@ -206,6 +206,8 @@ static bool wants_manifest(struct archive *a)
 static enum repo_result begin_next(struct archive *a, const struct folder_state *base, bool converts,
                                    struct folder_state **next)
 {
+	enum repo_result r;
+
 	*next = folder_copy(base);
 	if (!converts)
 		return REPO_OK;
@@ -213,7 +215,8 @@ static enum repo_result begin_next(struct archive *a, const struct folder_state 
 	(*next)->manifest.head.heartbeat = base->manifest.head.heartbeat;
 	legacy_tables_release((*next)->legacy);
 	(*next)->legacy = NULL;
-	return legacy_convert(a, base->folder->heads, &(*next)->manifest.changes);
+	r = legacy_convert(a, base->folder->heads, &(*next)->manifest.changes);
+	return r == REPO_OK ? legacy_choose_key(a, &(*next)->manifest.changes, &(*next)->key_id) : r;
 }
 
 static enum repo_result ask_guard(struct committing *c, const struct folder_state *base, struct folder_state *next)

@@ -187,6 +187,33 @@ static void narrow_down(struct clusters *c)
 	remove_left_out(c);
 }
 
+/*
+ * An older recovery kit does not open the manifests of successors, so leave those out.  But if the keys open no other
+ * manifest either, the right kit has probably not been loaded, and the operator chooses.  Returns true if any is left out.
+ */
+static bool leave_out_locked(struct clusters *c)
+{
+	bool opens_one = false;
+	size_t before = c->n;
+
+	for (const struct listed_cluster *x = c->v; x < c->v + c->n; x++) {
+		struct archive view = predecessor_view(c->a, x->id);
+		struct folder_info info;
+
+		if (!x->is_unreadable && folder_info(&view, &info) == 0)
+			opens_one |= (info.is_legacy ? repo_key(view.repo) : info.key_id) != KEYRING_NONE;
+	}
+	for (struct listed_cluster *x = c->v; x < c->v + c->n && opens_one; x++) {
+		struct archive view = predecessor_view(c->a, x->id);
+
+		x->is_left_out = x->is_unreadable && folder_try_refresh(&view) == REPO_NO_KEY;
+		if (x->is_left_out)
+			log_warn("cluster %s is left out, and may have later writes: %s", x->id, repo_why(view.repo));
+	}
+	remove_left_out(c);
+	return c->n < before;
+}
+
 /* The cluster's id, its last time, and its predecessors, for the caller to free.  *follows: `id` is one of those. */
 static char *describe_cluster(const struct clusters *c, const struct listed_cluster *x, const char *id, bool *follows)
 {
@@ -241,7 +268,7 @@ int clusters_warn_of_successors(struct archive *a, const char *id)
 }
 
 int clusters_find_lost(struct archive *a, const struct archive_options *o, const char *named,
-                       char id[CLUSTERS_ID_DIGITS + 1])
+                       char id[CLUSTERS_ID_DIGITS + 1], bool *is_unsure)
 {
 	struct clusters c = { .a = a };
 	int code = clusters_need_repo(a, o);
@@ -254,6 +281,8 @@ int clusters_find_lost(struct archive *a, const struct archive_options *o, const
 		code = list_clusters(&c);
 	if (code == 0 && c.n > 1)
 		narrow_down(&c);
+	if (code == 0 && c.n > 1)
+		*is_unsure |= leave_out_locked(&c);
 	if (code == 0 && c.n == 0) {
 		if (o->repo != NULL)
 			log_err("--repo %s has no archive of another cluster; a repository has a folder whose name is "

@@ -408,7 +408,10 @@ int inventory_load_heads(struct archive *a, const struct inventory_group *g, siz
 	return begin < end ? workers_run(a, end - begin, at_once(a, READS_AT_ONCE), load_head, &g->segment[begin]) : 0;
 }
 
-/* A binary search.  In place of a segment whose head cannot be read, it looks at the previous one. */
+/*
+ * A binary search.  In place of a segment that is damaged or missing, it looks at the previous one.  One whose key is
+ * missing counts as later, so that an older kit finds the times before it; whoever needs that segment fails to read it.
+ */
 int inventory_find_later(struct archive *a, const struct inventory_group *g, size_t begin, uint64_t time, size_t *out)
 {
 	size_t low = begin, high = g->segments;
@@ -416,10 +419,13 @@ int inventory_find_later(struct archive *a, const struct inventory_group *g, siz
 
 	while (low < high && code == 0) {
 		size_t middle = low + (high - low) / 2, k = middle;
+		enum repo_result r;
 
-		while ((code = segment_load_head(a, &g->segment[k])) == 0 && !g->segment[k].has_head && k > low)
+		while ((r = segment_try_head(a, &g->segment[k])) == REPO_OK && !g->segment[k].has_head && k > low)
 			k--;
-		if (g->segment[k].has_head && g->segment[k].first_time > time)
+		if (r != REPO_OK && r != REPO_NO_KEY)
+			code = archive_failed(a, g->segment[k].row.object, r);
+		else if (r == REPO_NO_KEY || (g->segment[k].has_head && g->segment[k].first_time > time))
 			high = k;
 		else
 			low = middle + 1;

@@ -36,18 +36,25 @@ bool segment_of_row(const struct manifest_row *row, struct segment *out)
 	return true;
 }
 
-int segment_load_head(struct archive *a, struct segment *s)
+enum repo_result segment_try_head(struct archive *a, struct segment *s)
 {
 	struct buf head = { 0 };
 	enum repo_result r;
 
 	if (s->has_head || s->row.object == NULL)
-		return 0;
+		return REPO_OK;
 	r = legacy_objects_read_head(a, &s->row, &head);
 	if (r == REPO_OK)
 		set_head(s, buf_view(&head));
 	buf_fini(&head);
-	return r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, s->row.object, r);
+	return r == REPO_ABSENT || r == REPO_DAMAGED ? REPO_OK : r;
+}
+
+int segment_load_head(struct archive *a, struct segment *s)
+{
+	enum repo_result r = segment_try_head(a, s);
+
+	return r == REPO_OK ? 0 : archive_failed(a, s->row.object, r);
 }
 
 /* --- the cache ---------------------------------------------------------------------------------------------------- */

@@ -40,6 +40,7 @@ bool segment_has_entries(const struct segment *s, struct bytes entries);
  * that is no failure.  Returns 0, or an exit code after logging why.
  */
 int segment_load_head(struct archive *a, struct segment *s);
+enum repo_result segment_try_head(struct archive *a, struct segment *s); /* the same, without logging */
 
 /* The objects that readers have fetched, up to a limit, for a caller that reads them twice.  Zeroed is empty. */
 struct segment_cache {

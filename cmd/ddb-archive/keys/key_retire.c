@@ -11,16 +11,6 @@
 #include "keys/key_reseal.h"
 #include "repo/encrypt.h"
 
-/* The line of the key file, which has the newest key first.  No key at all, or an unknown one, is older than any. */
-static size_t age_of(const struct archive *a, uint64_t key_id)
-{
-	size_t i = 0;
-
-	while (repo_key_at(a->repo, i) != key_id && repo_key_at(a->repo, i) != KEYRING_NONE)
-		i++;
-	return i;
-}
-
 /* A backup of an empty table has no object, so each backup also counts with the key that was current at its request. */
 static int find_oldest_key(struct archive *a, size_t *age)
 {
@@ -29,12 +19,13 @@ static int find_oldest_key(struct archive *a, size_t *age)
 	*age = 0;
 	while (rows_next(&data))
 		if (data.row.object != NULL)
-			*age = MAX(*age, age_of(a, data.row.key_id));
+			*age = MAX(*age, repo_key_age(a->repo, data.row.key_id));
 	backups.code = rows_end(&data);
 	while (rows_next(&backups))
 		if (archive_match(rows_rest(&backups), "*/" RECORDS_ASKED, NULL))
-			*age = MAX(*age,
-			           age_of(a, backups.row.head.n > 0 ? attr_number(backups.row.head, "ArchiveKey") : 0));
+			*age = MAX(*age, repo_key_age(a->repo, backups.row.head.n > 0
+			                                               ? attr_number(backups.row.head, "ArchiveKey")
+			                                               : 0));
 	return rows_end(&backups);
 }
 
@@ -46,12 +37,12 @@ static int move_manifest(struct archive *a, void *arg)
 
 	(void)arg;
 	if (code == 0 && info.key_id != repo_key(a->repo) && (code = find_oldest_key(a, &age)) == 0 &&
-	    age < age_of(a, info.key_id))
+	    age < repo_key_age(a->repo, info.key_id))
 		folder_set_key(a, repo_key_at(a->repo, age));
 	return code;
 }
 
-/* Whoever can read the manifest has its key.  The sweep of a later prune deletes the object that is replaced. */
+/* Whoever can read the manifest has its key.  An object from format 1 may have a newer one, and must not go back. */
 static int move_access_records(struct archive *a)
 {
 	struct rows r = rows_begin(a, "access/");
@@ -60,7 +51,8 @@ static int move_access_records(struct archive *a)
 
 	r.code = folder_info(a, &info);
 	while (rows_next(&r))
-		if (r.row.object != NULL && age_of(a, r.row.key_id) > age_of(a, info.key_id))
+		if (r.row.object != NULL && (r.row.key_id != KEYRING_UNKNOWN || info.key_id == repo_key(a->repo)) &&
+		    repo_key_age(a->repo, r.row.key_id) > repo_key_age(a->repo, info.key_id))
 			row_list_put(&old, &r.row);
 	if (r.code == 0)
 		r.code = key_reseal_rows(a, &old, info.key_id);

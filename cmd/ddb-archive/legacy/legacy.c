@@ -8,7 +8,9 @@
 #include "base/mem.h"
 #include "legacy/legacy_markers.h"
 #include "manifest/coverage.h"
+#include "repo/encrypt.h"
 
+#define KEY_READS_MAX 32 /* of each kind, for legacy_choose_key */
 #define SEGMENT_KEY "t/%016" PRIx64 "/g/%016" PRIx64 "/log/%016" PRIx64
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
@@ -130,6 +132,41 @@ enum repo_result legacy_convert(struct archive *a, struct legacy_heads *heads, s
 	}
 	legacy_tables_release(tables);
 	return r;
+}
+
+/* Rows sort by age within a kind.  Leaves *key_id alone unless the first encrypted one has an older key. */
+static enum repo_result find_older_key(struct archive *a, const struct row_list *rows, const char *pattern,
+                                       uint64_t *key_id)
+{
+	uint64_t found = KEYRING_NONE, numbers[ARCHIVE_MATCH_MAX];
+	enum repo_result r = REPO_OK;
+
+	for (size_t i = 0, reads = 0; i < rows->n && reads < KEY_READS_MAX && found == KEYRING_NONE && r == REPO_OK;
+	     i++) {
+		char *name;
+
+		if (!archive_match(row_list_at(rows, i).key, pattern, numbers))
+			continue;
+		name = mem_fmt("%s/%s", a->id, row_list_at(rows, i).key);
+		r = repo_key_of(a->repo, name, ENCRYPT_HEAD_BYTES, &found);
+		reads++;
+		free(name);
+	}
+	if (found != KEYRING_NONE && repo_has_key(a->repo, found) &&
+	    repo_key_age(a->repo, found) >= repo_key_age(a->repo, *key_id))
+		*key_id = found;
+	return r == REPO_UNAVAILABLE ? r : REPO_OK;
+}
+
+enum repo_result legacy_choose_key(struct archive *a, const struct row_list *rows, uint64_t *key_id)
+{
+	enum repo_result r;
+
+	*key_id = repo_key(a->repo);
+	if (repo_key_at(a->repo, 1) == KEYRING_NONE)
+		return REPO_OK;
+	r = find_older_key(a, rows, "t/#/def/#", key_id);
+	return r == REPO_OK ? find_older_key(a, rows, "backup/*/asked", key_id) : r;
 }
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */

@@ -1,5 +1,6 @@
 #include "legacy/legacy_copy.h"
 
+#include "base/exit.h"
 #include "base/log.h"
 #include "format/inventory.h"
 #include "legacy/legacy_tables.h"
@@ -12,7 +13,8 @@ int legacy_copy_begin(struct legacy_copy *c)
 	c->rounds = reach.n;
 	c->is_suspect = r == REPO_OK && reach.n > 0 && row_list_at(&reach, reach.n - 1).head.n == 0;
 	if (c->is_suspect)
-		log_err("%s/%s is damaged: tables may be restored to earlier times than possible, and not to a common "
+		log_err("%s/%s needs a missing key, or is damaged: tables may be restored to earlier times than "
+		        "possible, and not to a common "
 		        "time",
 		        c->a->id, row_list_at(&reach, reach.n - 1).key);
 	row_list_fini(&reach);
@@ -46,7 +48,9 @@ int legacy_copy_check(struct legacy_copy *c, uint64_t table, bool is_continuous)
 		code = inventory_missing_slots(c->a, &i, &missing);
 	if (code == 0 && c->rounds == 0 && is_continuous)
 		code = has_later_log(c->a, &i, &is_longer);
-	if (missing > 0)
+	if (code == DDB_EXIT_REFUSED)
+		sign = "its newest segments cannot be read, so only an earlier state can be recovered, if any";
+	else if (missing > 0)
 		sign = "its newest segments are missing, so it may lack writes from before the time that is listed";
 	else if (is_longer)
 		sign = "its log goes on after the time that is listed, but the object that vouches for later times is "
@@ -59,5 +63,5 @@ int legacy_copy_check(struct legacy_copy *c, uint64_t table, bool is_continuous)
 		log_err("table %s: %s", i.name, sign);
 	c->is_suspect |= sign != NULL;
 	inventory_fini(&i);
-	return code;
+	return code == DDB_EXIT_REFUSED ? 0 : code;
 }

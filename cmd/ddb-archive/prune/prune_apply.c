@@ -209,7 +209,8 @@ static int update_coverage(struct archive *a, const struct prune_plan *plan, uin
 	if (plan->expired) {
 		c.ranges = c.intents = 0;
 		c.followed = false;
-		c.dropped = c.dropped > 0 ? c.dropped : now;
+		if (c.dropped == 0 && !predecessor_is_view(a)) /* a kit that cannot open the successor recovers it */
+			c.dropped = now;
 	}
 	if (plan->expired && !plan->is_legacy)
 		c.floor = c.time = c.slots = 0;

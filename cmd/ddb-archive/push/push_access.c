@@ -1,10 +1,15 @@
 #include "push/push_access.h"
 
+#include <string.h>
+
 #include "access/access_client.h"
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "folder/folder.h"
+#include "folder/rows.h"
 #include "folder/upload.h"
+#include "prune/sweep.h"
 
 static int read_catalogue(struct archive *a, struct access_set *set)
 {
@@ -58,6 +63,19 @@ int push_access_stage(struct archive *a, struct push_access *k)
 	return code;
 }
 
+/* Without a note the sweep would keep the replaced object, and with it its key, for a day or two. */
+static int expire_replaced(struct archive *a, const struct manifest_row *next)
+{
+	struct rows r = rows_begin(a, "access/");
+	struct folder_info info;
+
+	r.code = folder_info(a, &info);
+	while (!info.is_legacy && rows_next(&r))
+		if (r.row.object != NULL && strcmp(r.row.object, next->object) != 0)
+			r.code = sweep_expire(a, &r.row, clock_wall_us(), false);
+	return rows_end(&r);
+}
+
 /* Another host may have entered a later version meanwhile. */
 int push_access_enter(struct archive *a, void *arg)
 {
@@ -73,7 +91,9 @@ int push_access_enter(struct archive *a, void *arg)
 	code = access_object_version(a, &newest);
 	if (code != 0 || (newest > version && newest != k->replaces))
 		return code;
-	code = access_object_delete_older(a, newest > version ? newest + 1 : version);
+	code = expire_replaced(a, &row);
+	if (code == 0)
+		code = access_object_delete_older(a, newest > version ? newest + 1 : version);
 	return code == 0 ? upload_enter(a, &row) : code;
 }
 

@@ -134,6 +134,8 @@ enum repo_result repo_reload_keys(struct repo *r);
 uint64_t repo_key_at(const struct repo *r, size_t i);  /* of the file's line i, from 0; KEYRING_NONE: there is none */
 bool repo_has_key(const struct repo *r, uint64_t key); /* true for KEYRING_NONE */
 uint64_t repo_keys_changed_ns(const struct repo *r);   /* the mtime of the file that was read; 0: none */
+/* Its line in the key file, which has the newest key first.  KEYRING_NONE and a missing key are older than any. */
+size_t repo_key_age(const struct repo *r, uint64_t key);
 /* Has anybody called repo_announce_key?  Another cluster's call counts only for a new one, without objects. */
 enum repo_result repo_is_announced(struct repo *r, bool *is);
 /* The caller has seen that the archive is not encrypted, so a plain put need not look for an announcement. */

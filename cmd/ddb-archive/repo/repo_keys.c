@@ -45,13 +45,18 @@ uint64_t repo_key_at(const struct repo *r, size_t i)
 	return encrypt_id(r->keys.encryption, i);
 }
 
-bool repo_has_key(const struct repo *r, uint64_t key)
+size_t repo_key_age(const struct repo *r, uint64_t key)
 {
 	size_t i = 0;
 
 	while (repo_key_at(r, i) != key && repo_key_at(r, i) != KEYRING_NONE)
 		i++;
-	return repo_key_at(r, i) == key;
+	return i;
+}
+
+bool repo_has_key(const struct repo *r, uint64_t key)
+{
+	return repo_key_at(r, repo_key_age(r, key)) == key;
 }
 
 uint64_t repo_keys_changed_ns(const struct repo *r)

@@ -94,7 +94,7 @@ void recover_copy_close(struct recover_copy *c)
 /* --- one table ---------------------------------------------------------------------------------------------------- */
 
 struct lack { /* what a restore would not find */
-	const struct recover_copy *c;
+	struct recover_copy *c;
 	const struct restore_plan *plan;
 	uint64_t time;   /* the latest time that may do without it */
 	uint64_t serial; /* the latest commit that cannot name it; UINT64_MAX: nothing is missing */
@@ -107,8 +107,10 @@ static int note_if_missing(void *arg, const struct manifest_row *row)
 	uint64_t time = l->plan->snapshot->time, margin = 1, serial = 0;
 	struct manifest_row listed;
 	struct segment segment;
+	bool has_key = row->key_id == KEYRING_UNKNOWN || repo_has_key(l->c->a.repo, row->key_id);
 
-	if (row->object == NULL || (row_list_find(&l->c->objects, row->object, &listed) && listed.bytes == row->bytes))
+	if (row->object == NULL ||
+	    (has_key && row_list_find(&l->c->objects, row->object, &listed) && listed.bytes == row->bytes))
 		return 0;
 	if (segment_of_row(row, &segment)) {
 		time = segment.first_time;
@@ -116,7 +118,10 @@ static int note_if_missing(void *arg, const struct manifest_row *row)
 	}
 	if (time > l->plan->time)
 		return 0;
-	upload_parse(row->object, &serial);
+	if (has_key)
+		upload_parse(row->object, &serial);
+	else
+		l->c->missing_key = row->key_id; /* no earlier commit helps */
 	l->time = MIN(l->time, time - MIN(time, margin));
 	l->serial = MIN(l->serial, serial);
 	return 0;
@@ -175,12 +180,20 @@ static int check_table(struct recover_copy *c, struct recover_plan *p, struct re
 	uint64_t serial = UINT64_MAX, older = 0, time = 0;
 	int code = folder_pin(&c->a, s->commit = c->base);
 
+	c->missing_key = KEYRING_NONE;
 	if (code == 0)
 		code = try_commit(c, s, true, &s->checked, &older);
 	if (code == 0 && s->checked < s->time && !s->is_cut) {
-		log_err("table %s: the archive %s is incomplete: objects that its newest manifest names are missing; "
-		        "looking for an earlier state that is complete",
-		        s->name, c->a.id);
+		if (c->missing_key != KEYRING_NONE)
+			log_err("table %s: later times need the key " KEYRING_ID
+			        ", which the key file does not have; looking for an earlier state.  `ddb kit load` "
+			        "adds the keys of a newer kit",
+			        s->name, c->missing_key);
+		else
+			log_err("table %s: the archive %s is incomplete: objects that its newest manifest names are "
+			        "missing; "
+			        "looking for an earlier state that is complete",
+			        s->name, c->a.id);
 		p->incomplete = true;
 	}
 	while (code == 0 && older > 0 && s->checked < s->time) {

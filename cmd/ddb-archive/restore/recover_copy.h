@@ -15,6 +15,7 @@ struct recover_copy { /* of one folder */
 	uint64_t base;           /* for folder_pin: the newest commit that has its pages; 0: the newest of all */
 	uint64_t later;          /* the latest commit that the names of the objects show */
 	uint64_t access;         /* the version of the newest access object */
+	uint64_t missing_key;    /* of an object that the table being checked needs; KEYRING_NONE: none */
 	bool is_legacy;
 	bool is_behind; /* a commit after the base is damaged or missing, or lacks pages; that has been logged */
 };
