@@ -20,7 +20,7 @@
 
 /* --- loading ------------------------------------------------------------------------------------------------------ */
 
-int chain_find_snapshot(struct archive *a, uint64_t table, uint64_t group, uint64_t time, uint64_t *slot,
+int chain_find_snapshot(struct archive *a, uint64_t table, uint64_t group, uint64_t time, uint64_t last, uint64_t *slot,
                         struct buf *end)
 {
 	struct rows r = rows_begin(a, CHAIN_DIR "snap/", table, group);
@@ -30,7 +30,7 @@ int chain_find_snapshot(struct archive *a, uint64_t table, uint64_t group, uint6
 		enum repo_result result;
 		uint64_t at;
 
-		if (!archive_match(rows_rest(&r), "#/end", &at))
+		if (!archive_match(rows_rest(&r), "#/end", &at) || at > last)
 			continue;
 		result = rows_load_head(&r);
 		if (result == REPO_DAMAGED || result == REPO_ABSENT || predecessor_has_foreign_key(a, result)) {
@@ -66,7 +66,7 @@ static int load_beginning(struct archive *a, uint64_t table, uint64_t group, uin
 	int code;
 
 	*c = (struct chain){ .table = table, .group = group, .first = first };
-	code = chain_find_snapshot(a, table, group, UINT64_MAX, &c->snapshot, &end);
+	code = chain_find_snapshot(a, table, group, UINT64_MAX, UINT64_MAX, &c->snapshot, &end);
 	if (c->snapshot > 0) {
 		set_snapshot(c, c->snapshot, buf_view(&end));
 		set_before(c, object_bytes(buf_view(&end), "Before"));

@@ -68,8 +68,11 @@ static inline bool chain_awaits_snapshot(const struct chain *c)
 	return c->broken || (!chain_continues_parent(c) && (c->snapshot == 0 || c->whole > c->snapshot));
 }
 
-/* Find the newest snapshot as of `time` or earlier, and replace *end by its head.  *slot = 0: there is none. */
-int chain_find_snapshot(struct archive *a, uint64_t table, uint64_t group, uint64_t time, uint64_t *slot,
+/*
+ * Find the newest snapshot as of `time` or earlier whose slot is not after `last`, and replace *end by its head.
+ * *slot = 0: there is none.
+ */
+int chain_find_snapshot(struct archive *a, uint64_t table, uint64_t group, uint64_t time, uint64_t last, uint64_t *slot,
                         struct buf *end);
 /* The latest time up to `limit` at which a segment begins or ends; 0: there is none, or it cannot be read. */
 uint64_t chain_time_before(struct archive *a, const struct chain *c, uint64_t limit);

@@ -7,19 +7,32 @@
 #include "data/attr.h"
 #include "data/lineage.h"
 
-/* Go back through the ancestors until one has a snapshot that is old enough. */
+/* The newest complete snapshot as of `time` or earlier whose slot is not after `last`. */
+static const struct inventory_snapshot *snapshot_up_to(const struct inventory_group *g, uint64_t time, uint64_t last)
+{
+	struct inventory_group earlier = *g;
+
+	while (earlier.snapshots > 0 && earlier.snapshot[earlier.snapshots - 1].slot > last)
+		earlier.snapshots--;
+	return inventory_snapshot_at(&earlier, time);
+}
+
+/*
+ * Go back through the ancestors until one has a snapshot that is old enough.  The time alone does not tell: if a parent
+ * is idle after a split, its next snapshot has the time of the split, but none of the child's items.
+ */
 static void find_snapshot(const struct inventory *i, struct restore_plan *p)
 {
 	uint64_t time = restore_plan_begins(p);
 	struct restore_plan_step step = { inventory_group(i, p->group), .split_time = UINT64_MAX };
-	struct lineage l;
+	struct lineage l = { .slot = UINT64_MAX };
 
 	p->snapshot = NULL;
 	p->steps = 0;
 	while (step.g != NULL && p->steps < RESTORE_PLAN_STEPS_MAX) {
 		memmove(&p->step[1], &p->step[0], p->steps++ * sizeof step);
 		p->step[0] = step;
-		if ((p->snapshot = inventory_snapshot_at(step.g, time)) != NULL) {
+		if ((p->snapshot = snapshot_up_to(step.g, time, l.slot)) != NULL) {
 			p->step[0].slot = p->snapshot->slot;
 			return;
 		}

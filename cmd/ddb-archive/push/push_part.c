@@ -76,17 +76,17 @@ static enum result read_log(const struct push_part *o, uint64_t from, uint32_t b
 
 /* --- the chain ---------------------------------------------------------------------------------------------------- */
 
-/* Is the partition restorable as of that time, from its own snapshots or from those of an ancestor? */
-static int is_restorable(struct archive *a, const struct table *t, uint64_t group, uint64_t time, bool *has)
+/* Is the parent restorable as it was before this split, from its own snapshots or from those of an ancestor? */
+static int is_restorable(struct archive *a, const struct table *t, const struct lineage *split, bool *has)
 {
 	struct buf end = { 0 };
 	struct lineage l;
 	uint64_t slot;
-	int code = chain_find_snapshot(a, t->id, group, time, &slot, &end);
+	int code = chain_find_snapshot(a, t->id, split->parent, split->time, split->slot, &slot, &end);
 
 	*has = code == 0 && slot > 0;
-	if (code == 0 && !*has && lineage_of(t->definition, group, &l))
-		code = is_restorable(a, t, l.parent, l.time, has);
+	if (code == 0 && !*has && lineage_of(t->definition, split->parent, &l))
+		code = is_restorable(a, t, &l, has);
 	buf_fini(&end);
 	return code;
 }
@@ -98,7 +98,7 @@ static int load_chain(struct archive *a, const struct table *t, uint64_t group, 
 	bool has = false;
 
 	if (code == 0 && out->snapshot == 0 && lineage_of(t->definition, group, &l))
-		code = is_restorable(a, t, l.parent, l.time, &has);
+		code = is_restorable(a, t, &l, &has);
 	return has ? chain_load_split(a, t->id, group, l.slot + 1, out) : code;
 }
 

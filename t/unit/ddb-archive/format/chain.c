@@ -256,7 +256,7 @@ TEST(the_newest_snapshot_before_the_time_is_used)
 	put_snapshot(5, 4500, "a", 500);
 	put_snapshot(9, 8500, "a", 900);
 	for (uint64_t time = 0; time < 10000; time += 500) {
-		CHECK_INT(chain_find_snapshot(&bench, TABLE, bench_group, time, &slot, &end), 0);
+		CHECK_INT(chain_find_snapshot(&bench, TABLE, bench_group, time, UINT64_MAX, &slot, &end), 0);
 		CHECK_INT(slot, time < 500 ? 0 : time < 4500 ? 1 : time < 8500 ? 5 : 9);
 	}
 	buf_fini(&end);

@@ -140,6 +140,24 @@ TEST(the_parent_is_read_from_before_the_split)
 	}
 }
 
+/* The parent's last entry is the split, so its snapshot has that time.  It has none of the child's items. */
+TEST(a_snapshot_of_an_idle_parent_after_the_split_does_not_serve_the_child)
+{
+	BENCH_IN_BOTH_FORMATS {
+		uint64_t values[NAMES + 1] = { 0 };
+		struct pitr p;
+
+		build_archive();
+		bench_group = PARENT;
+		put_snapshot(SLOT + 1, CUT, NULL, 0);
+		CHECK_INT(pitr_table(&bench, TABLE, &p), 0);
+		CHECK_INT(pitr_items(&bench, &p, 1, CUT + 1, take, values), 0);
+		for (size_t i = 0; i < NAMES; i++)
+			CHECK_INT(values[i], is_upper(names[i]) ? i + 1 : 0);
+		pitr_fini(&p);
+	}
+}
+
 /* The parent's next entry is later than the time, but that does not prove that the new partition had none before. */
 TEST(a_missing_segment_of_the_new_partition_is_noticed)
 {
@@ -190,5 +208,6 @@ TEST(the_lineage_is_read_as_it_was_written)
 }
 
 CHECK_MAIN(X(a_missing_segment_of_the_new_partition_is_noticed) X(every_item_is_there_once_before_at_and_after_the_split) X(a_snapshot_of_the_new_partition_changes_nothing)
-	X(the_parent_is_read_from_before_the_split) X(a_parent_whose_log_ends_before_the_split_is_noticed)
+	X(the_parent_is_read_from_before_the_split)
+           X(a_snapshot_of_an_idle_parent_after_the_split_does_not_serve_the_child) X(a_parent_whose_log_ends_before_the_split_is_noticed)
 	X(the_lineage_is_read_as_it_was_written))
