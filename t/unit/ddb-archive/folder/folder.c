@@ -6,6 +6,7 @@
 #include "cmd/ddb-archive/folder/upload.h"
 #include "cmd/ddb-archive/format/workers.h"
 #include "cmd/ddb-archive/repo/encrypt.h"
+#include "cmd/ddb-archive/repo/repo_impl.h"
 
 #define LEVEL 11
 #define PART_KEY "t/0000000000000005/g/0000000000000007/snap/0000000000000001/00000000"
@@ -316,7 +317,37 @@ TEST(the_manifest_is_encrypted_with_the_first_key_and_keeps_that_until_it_is_tol
 	bench_close();
 }
 
+/* Eight commits, of which the newest comes last. */
+static enum repo_result list_newest_last(struct repo *r, const struct repo_listing *l)
+{
+	bool wanted = true;
+
+	(void)r;
+	for (uint64_t i = 0; i < 8 && wanted; i++) {
+		char *name = commit_name(&bench, i < 7 ? 7 - i : 8);
+
+		wanted = l->each(l->arg, name, 100);
+		free(name);
+	}
+	return REPO_OK;
+}
+
+TEST(a_listing_in_another_order_may_begin_with_consecutive_commits)
+{
+	struct repo_kind unordered = repo_dir;
+	struct commit_listing l;
+
+	bench_open();
+	unordered.list = list_newest_last;
+	bench.repo->kind = &unordered;
+	CHECK_INT(commit_list(&bench, false, &l), REPO_OK);
+	CHECK_INT(l.v[0].serial, 8);
+	free(l.v);
+	bench_close();
+}
+
 CHECK_MAIN(X(a_writer_that_is_behind_applies_its_edit_to_the_newest_manifest) X(a_name_that_prune_has_freed_is_no_commit)
+           X(a_listing_in_another_order_may_begin_with_consecutive_commits)
            X(threads_share_commits_and_an_edit_that_fails_leaves_nothing)
            X(foreign_files_and_missing_old_commits_change_nothing_and_a_damaged_commit_costs_only_itself)
            X(a_page_survives_the_loss_of_one_copy_and_the_loss_of_both_costs_only_its_rows)
