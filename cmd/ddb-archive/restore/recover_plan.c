@@ -87,25 +87,14 @@ static uint64_t end_of(const struct recover_plan_table *s, bool across)
 	return across && s->whole > 0 ? MIN(end, s->whole) : end;
 }
 
-static uint64_t earliest_end(const struct recover_plan_table *v, size_t n, bool across, size_t *followed)
+static uint64_t earliest_end(const struct recover_plan_table *v, size_t n, bool across)
 {
 	uint64_t time = UINT64_MAX;
 
-	*followed = 0;
 	for (const struct recover_plan_table *s = v; s < v + n; s++)
-		if (s->coverage.followed && end_of(s, across) > 0) {
+		if (s->coverage.followed && end_of(s, across) > 0)
 			time = MIN(time, end_of(s, across));
-			++*followed;
-		}
 	return time;
-}
-
-uint64_t recover_plan_common_time(const struct recover_plan_table *v, size_t n)
-{
-	size_t followed;
-	uint64_t time = earliest_end(v, n, true, &followed);
-
-	return followed > 1 ? time : earliest_end(v, n, false, &followed);
 }
 
 /* Recovery may have been turned on after the last round.  If it was turned off again, the table holds no other back. */
@@ -114,9 +103,19 @@ static bool shares_time(const struct recover_plan_table *s)
 	return s->coverage.followed || (s->recovery && s->coverage.dropped == 0);
 }
 
+/* A transaction may also involve a table that no round has reached yet. */
+uint64_t recover_plan_common_time(const struct recover_plan_table *v, size_t n)
+{
+	size_t sharing = 0;
+
+	for (const struct recover_plan_table *s = v; s < v + n; s++)
+		sharing += shares_time(s) && end_of(s, false) > 0;
+	return earliest_end(v, n, sharing > 1);
+}
+
 void recover_plan_follow(struct recover_plan_table *v, size_t n)
 {
-	uint64_t round_time = earliest_end(v, n, false, &(size_t){ 0 });
+	uint64_t round_time = earliest_end(v, n, false);
 
 	for (struct recover_plan_table *s = v; s < v + n; s++)
 		s->coverage.followed |= shares_time(s) && end_of(s, false) >= round_time;

@@ -195,6 +195,9 @@ TEST(a_promise_that_no_round_has_confirmed_for_all_tables_is_no_common_time)
 	add(&p, "west", 5, 10, 200, true);
 	CHECK_INT(recover_plan_common_time(p.v, 2), 95);
 	CHECK_INT(recover_plan_common_time(p.v, 1), 100);
+	p.v[1].coverage.followed = false;
+	p.v[1].recovery = true;
+	CHECK_INT(recover_plan_common_time(p.v, 2), 95);
 	recover_plan_fini(&p);
 }
 
