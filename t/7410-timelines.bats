@@ -72,7 +72,7 @@ says() { # HOME COMMAND TEXT
 }
 
 has_forked() { # HOME
-	says "$1" status "take-over --cluster $OLD" && [ -d "$TEMP/repo/$(<"$TEMP/$1/timeline")/origin" ]
+	says "$1" status "take-over --cluster $OLD" && on "$1" archive_rows origin/
 }
 
 objects() {
@@ -177,7 +177,7 @@ cold_copy() {
 	on real ddb-archive push
 	start copy
 	wait_for has_forked copy
-	wait_for test -e "$TEMP/repo/$OLD/rival/$(<"$TEMP/copy/timeline")-settled"
+	wait_for archive_rows --home "$TEMP/real" "rival/$(<"$TEMP/copy/timeline")-settled"
 	wait_for on real ddb status
 	wait_for on copy ddb status
 	assert_equal "$(archived real) / $(archived copy)" 'common original / common'

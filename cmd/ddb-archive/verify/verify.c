@@ -263,7 +263,8 @@ static int find_role(struct check *c)
 
 int verify_folder(struct archive *a, struct verify *v)
 {
-	struct check c = { v, predecessor_view(a, a->timeline), *a, { a->id, .is_thorough = v->is_thorough } };
+	struct check c = { v, predecessor_view(a, a->timeline), *a,
+		           .folder = { a->id, .is_thorough = v->is_thorough } };
 	int code = find_role(&c);
 
 	if (code == 0 && is_whole(v))
