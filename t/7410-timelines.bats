@@ -80,7 +80,7 @@ objects() {
 }
 
 is_stored() { # ARN
-	[ -e "$TEMP/repo/$OLD/backup/${1##*/}/done" ]
+	on real archive_rows --cluster "$OLD" "backup/${1##*/}/done"
 }
 
 lists_timelines() { # HOME IDS

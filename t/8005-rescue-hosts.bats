@@ -152,7 +152,8 @@ objects() { # FOLDER
 	at a recovery notes on
 	at a put notes '{"id":"1"}'
 	old=$(awk '$1 == "cluster" { print $2 }' "$TEMP/a/cluster")
-	wait_for test -d "$TEMP/repo/$old/reach"
+	wait_for test -d "$TEMP/repo/$old/commit"
+	wait_for archive_rows --home "$TEMP/a" table/
 	wait_for is_whole c
 	dies c
 	before=$(date -u +%FT%T.999999Z)
@@ -303,8 +304,8 @@ is_shut_out() { # HOST
 	wait_for on c ddb status
 }
 
-has_new_times() { # FILE with the names of the old ones
-	find "$TEMP"/repo/*/reach -type f | grep -vxFf "$1"
+has_new_commits() { # FILE with the names of the old ones
+	find "$TEMP"/repo/*/commit -type f | grep -vxFf "$1"
 }
 
 # bats test_tags=long
@@ -318,7 +319,7 @@ has_new_times() { # FILE with the names of the old ones
 	on c ip route add prohibit 10.77.0.1/32
 	on c ip route add prohibit 10.77.0.2/32
 	find "$TEMP/repo" >"$TEMP/objects"
-	wait_for has_new_times "$TEMP/objects"
+	wait_for has_new_commits "$TEMP/objects"
 
 	on c ddb rescue --dry-run
 	run -1 on c ddb rescue --yes
@@ -338,7 +339,7 @@ has_new_times() { # FILE with the names of the old ones
 	for host in a b c; do
 		dies $host
 	done
-	rm -rf "$reach"
+	rm -rf "${reach%/*}" # it becomes the archive of a version without heartbeats
 	mkdir -p "$reach"
 	touch "$reach/0000000000000001"
 
@@ -371,7 +372,7 @@ has_gone_on_with_a_warning() {
 # bats test_tags=long
 @test "rescue: an archive without heartbeats gets no fence, not even from the new cluster" {
 	dead_cluster_with_archive
-	rm -rf "${TEMP:?}"/repo/*/owner
+	rm -rf "${TEMP:?}"/repo/*/commit
 	run -2 on c ddb rescue --yes --stop-old-hosts --keep-old-hosts
 	run -0 on c ddb rescue --yes
 	assert_line --partial 'so it cannot show whether other hosts still run'
@@ -382,11 +383,11 @@ has_gone_on_with_a_warning() {
 
 # bats test_tags=long
 @test "rescue: if the archive cannot be read, it says so and goes on" {
-	local reach=$TEMP/repo/5e0c4d1b8a0f4f0c9a51e2a7d3f1b604/reach
+	local commits=$TEMP/repo/5e0c4d1b8a0f4f0c9a51e2a7d3f1b604/commit
 	dead_cluster_with_archive
-	rm -rf "$reach"
-	mkdir -p "${reach%/*}"
-	ln -s reach "$reach" # not even root can read that
+	rm -rf "$commits"
+	mkdir -p "${commits%/*}"
+	ln -s commit "$commits" # not even root can read that
 	run -0 on c ddb rescue --yes
 	assert_line --partial "the archive dir:$TEMP/repo could not be read"
 	has_gone_on_with_a_warning

@@ -19,9 +19,11 @@ static void print_state(const struct manifest_row *row)
 int main(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
+	const char *cluster = NULL;
 	bool state = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
+		OPT_STR(0, "cluster", "ID", "another timeline than the cluster's own", &cluster),
 		OPT_FLAG(0, "state", "for table/: say which are followed, dropped, or have intents", &state), OPT_END
 	};
 	const struct opt_usage usage = {
@@ -35,7 +37,10 @@ int main(int argc, char **argv)
 	log_open_tool(usage.program);
 	i = opt_parse(&usage, argc, argv);
 	r = rows_begin(&a, "%s", i < argc ? argv[i] : "");
-	for (r.code = archive_open(&a, &o); rows_next(&r); n++)
+	r.code = archive_open(&a, &o);
+	if (cluster != NULL)
+		snprintf(a.id, sizeof a.id, "%s", cluster);
+	for (; rows_next(&r); n++)
 		if (state)
 			print_state(&r.row);
 		else

@@ -44,14 +44,27 @@ struct signs {
 	uint64_t written; /* only for a version without heartbeats, which shows nothing else */
 };
 
+/* Each round of such a version replaces reach/TIME by a higher name, even while its clock is far behind. */
+static bool add_round(void *written, const char *name, uint64_t bytes)
+{
+	uint64_t time;
+
+	(void)bytes;
+	if (archive_number(name, &time))
+		*(uint64_t *)written += time;
+	return true;
+}
+
 static int read_signs(struct archive *view, struct signs *out)
 {
 	int code = read_newest(view, &out->newest);
 
 	out->written = 0;
-	if (code == 0 && out->newest.serial == 0 && (code = folder_refresh(view)) == 0)
+	if (code != 0 || out->newest.serial > 0)
+		return code;
+	if ((code = folder_refresh(view)) == 0)
 		code = predecessor_last_written(view, &out->written);
-	return code;
+	return code == 0 ? archive_list(view, add_round, &out->written, "%s/reach/", view->id) : code;
 }
 
 int succession_watch(struct archive *view, enum succession_life *out)
