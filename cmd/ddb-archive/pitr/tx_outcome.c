@@ -12,6 +12,7 @@ struct held { /* a locked item */
 	UT_hash_handle hh;
 	struct bytes key, old, image; /* owned.  image: the item after a commit; empty: deleted */
 	uint8_t txid[TX_LOCK_TXID_N];
+	uint64_t since;
 };
 
 struct tx_outcome {
@@ -73,7 +74,7 @@ void tx_outcome_free(struct tx_outcome *c)
 	free(c);
 }
 
-static void hold(struct tx_outcome *c, const struct entry_row *row)
+static void hold(struct tx_outcome *c, const struct entry_row *row, uint64_t time)
 {
 	struct held *h;
 	struct tx_lock l;
@@ -81,6 +82,7 @@ static void hold(struct tx_outcome *c, const struct entry_row *row)
 	if (!tx_lock_get(row->lock, &l) || l.kind == TX_LOCK_CHECK)
 		return;
 	h = mem_new(sizeof *h);
+	h->since = time;
 	h->key = bytes_copy(row->key);
 	h->old = l.exists ? bytes_copy(row->image) : BYTES_NONE;
 	h->image = bytes_copy(l.image);
@@ -111,13 +113,19 @@ void tx_outcome_row(struct tx_outcome *c, const struct entry *e, const struct en
 	} else if (row->lock.n > 0 && e->timestamp <= c->time) {
 		if (h != NULL)
 			release(c, h); /* the transaction was prepared again */
-		hold(c, row);
+		hold(c, row, e->timestamp);
 	}
 }
 
 bool tx_outcome_has_locks(const struct tx_outcome *c)
 {
 	return c->held != NULL;
+}
+
+/* uthash keeps the order of insertion. */
+uint64_t tx_outcome_oldest_lock(const struct tx_outcome *c)
+{
+	return c->held != NULL ? c->held->since : UINT64_MAX;
 }
 
 enum tx_outcome_image tx_outcome_image(struct tx_outcome *c, struct bytes key)

@@ -33,8 +33,9 @@ void tx_outcome_begin(struct tx_outcome *c, uint64_t time); /* start over, as of
  * tx_outcome_has_locks.
  */
 void tx_outcome_row(struct tx_outcome *c, const struct entry *e, const struct entry_row *row);
-bool tx_outcome_has_locks(const struct tx_outcome *c); /* is an item still locked? */
-void tx_outcome_end(struct tx_outcome *c);             /* of one partition's log; another may follow */
+bool tx_outcome_has_locks(const struct tx_outcome *c);       /* is an item still locked? */
+uint64_t tx_outcome_oldest_lock(const struct tx_outcome *c); /* since when; UINT64_MAX: none is */
+void tx_outcome_end(struct tx_outcome *c);                   /* of one partition's log; another may follow */
 
 enum tx_outcome_image tx_outcome_image(struct tx_outcome *c, struct bytes key);
 bool tx_outcome_is_committed(struct tx_outcome *c, struct bytes txid);

@@ -7,7 +7,9 @@
 
 #include "base/exit.h"
 #include "data/attr.h"
-#include "pitr/restore_plan.h"
+#include "format/object.h"
+#include "pitr/replay.h"
+#include "pitr/tx_outcome.h"
 
 bool loss_is_decidable(const struct loss *l)
 {
@@ -113,6 +115,35 @@ static int find_first_lost(struct loss *l, uint64_t group, uint64_t low, uint64_
 	return code;
 }
 
+static int note_lock(void *outcome, const struct entry *e, const struct entry_row *row)
+{
+	tx_outcome_row(outcome, e, row);
+	return 0;
+}
+
+/*
+ * An item may be locked where the readable log ends.  Only the lost entries tell whether its transaction has committed,
+ * so the times since that lock are lost as well.  No row shows locks, so this reads the log since the last snapshot.
+ */
+static int include_locked_times(struct loss *l, struct bytes partition, uint64_t *first)
+{
+	struct tx_outcome *outcome = tx_outcome_new(false);
+	struct replay r = { .a = l->a,
+		            .i = l->i,
+		            .plan = { .group = attr_number(partition, "Group"), .time = *first - 1 },
+		            .low = object_bytes(partition, "Low"),
+		            .high = object_bytes(partition, "High"),
+		            .row = note_lock,
+		            .arg = outcome };
+	int code = restore_plan_make(l->a, l->i, &r.plan);
+
+	tx_outcome_begin(outcome, r.plan.time);
+	if (code == 0 && (code = replay_run(&r)) == 0)
+		*first = MIN(*first, tx_outcome_oldest_lock(outcome));
+	tx_outcome_free(outcome);
+	return code == DDB_EXIT_UNAVAILABLE ? code : 0; /* further damage is found when its object is checked */
+}
+
 static uint64_t next_snapshot(const struct inventory_group *g, uint64_t time)
 {
 	for (size_t k = 0; k < g->snapshots; k++)
@@ -122,8 +153,8 @@ static uint64_t next_snapshot(const struct inventory_group *g, uint64_t time)
 }
 
 /* Go back from snapshot to snapshot.  If the times of consecutive snapshots are lost, they become one range. */
-static int check_period(struct loss *l, const struct inventory_group *g, struct coverage_period period,
-                        struct coverage *out)
+static int check_period(struct loss *l, const struct inventory_group *g, struct bytes partition,
+                        struct coverage_period period, struct coverage *out)
 {
 	struct coverage_range lost = { COVERAGE_DAMAGE, .acknowledged = true, .group = g->group };
 	int code = 0;
@@ -136,6 +167,8 @@ static int check_period(struct loss *l, const struct inventory_group *g, struct 
 		begin = MAX(period.from, p.snapshot != NULL ? p.snapshot->time : 0);
 		if (code != 0 || !is_lost || (code = find_first_lost(l, g->group, begin, time, &first)) != 0)
 			continue;
+		if (first > begin)
+			code = include_locked_times(l, partition, &first);
 		if (lost.to > 0 && lost.from != time)
 			coverage_exclude(out, &lost);
 		if (lost.to == 0 || lost.from != time)
@@ -187,7 +220,7 @@ int loss_of_times(struct loss *l, struct coverage *out)
 
 			if (p.to == c->time && coverage_range_at(c, COVERAGE_GAP, c->time + 1) == NULL)
 				p.to = MAX(p.to, newest_time(g));
-			code = check_period(l, g, p, out);
+			code = check_period(l, g, v.body, p, out);
 		}
 	}
 	free(period);

@@ -2,7 +2,8 @@
  * loss: which times and backups of a table cannot be restored, given the faults of its objects.
  * It asks pitr/restore_plan.h, as a restore does.  So it also notices rows that are missing, whatever the reason.
  * Functions that return int return 0, or an exit code after logging why.
- * Does not: change the archive, or read more of it than the heads of segments from format 1.
+ * Does not: change the archive, or read more of it than the heads of segments from format 1, and the log that leads
+ * from a snapshot to a fault.
  */
 #ifndef ARCHIVE_VERIFY_LOSS_H
 #define ARCHIVE_VERIFY_LOSS_H

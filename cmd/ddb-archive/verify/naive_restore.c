@@ -63,7 +63,7 @@ static const char final_items[] =
 	"item END AS now FROM item)"
 	" WHERE now NOTNULL";
 
-struct replay {
+struct naive_replay {
 	struct archive *a;
 	const struct inventory *i;
 	const struct pitr *p;
@@ -76,13 +76,13 @@ struct replay {
 	struct key_hasher *hasher;
 };
 
-static int sqlite_failed(const struct replay *r)
+static int sqlite_failed(const struct naive_replay *r)
 {
 	log_err("sqlite: %s", sqlite3_errmsg(r->db));
 	return DDB_EXIT_IO;
 }
 
-static int open_tables(struct replay *r)
+static int open_tables(struct naive_replay *r)
 {
 	if (sqlite3_open("", &r->db) != SQLITE_OK || sqlite3_exec(r->db, schema, NULL, NULL, NULL) != SQLITE_OK)
 		return sqlite_failed(r);
@@ -92,7 +92,7 @@ static int open_tables(struct replay *r)
 	return 0;
 }
 
-static int execute(struct replay *r, size_t which, const struct bytes *v, int n)
+static int execute(struct naive_replay *r, size_t which, const struct bytes *v, int n)
 {
 	sqlite3_stmt *s = r->s[which];
 	uint8_t digest[BLOBS_MAX][HASH_SHA256_BYTES];
@@ -111,7 +111,7 @@ static int execute(struct replay *r, size_t which, const struct bytes *v, int n)
 }
 
 /* Is an item of this partition locked? */
-static bool has_locks(struct replay *r)
+static bool has_locks(struct naive_replay *r)
 {
 	sqlite3_stmt *s = r->s[WAITS];
 	bool any;
@@ -122,7 +122,7 @@ static bool has_locks(struct replay *r)
 	return any;
 }
 
-static int tally_result(struct replay *r, struct naive_restore_tally *out)
+static int tally_result(struct naive_replay *r, struct naive_restore_tally *out)
 {
 	sqlite3_stmt *s = NULL;
 	int rc = sqlite3_prepare_v2(r->db, final_items, -1, &s, NULL);
@@ -136,12 +136,12 @@ static int tally_result(struct replay *r, struct naive_restore_tally *out)
 
 /* --- objects ------------------------------------------------------------------------------------------------------ */
 
-static bool is_ours(const struct replay *r, struct bytes key)
+static bool is_ours(const struct naive_replay *r, struct bytes key)
 {
 	return bytes_cmp(key, r->low) >= 0 && (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
 }
 
-static int apply_items(struct replay *r, struct bytes data)
+static int apply_items(struct naive_replay *r, struct bytes data)
 {
 	struct buf key = { 0 };
 	int code = 0;
@@ -167,7 +167,7 @@ static struct bytes item_or_none(struct bytes image)
 	return image.n > 0 && item_count(image) > 0 ? image : BYTES_NONE;
 }
 
-static int apply_row(struct replay *r, const struct entry_row *row)
+static int apply_row(struct naive_replay *r, const struct entry_row *row)
 {
 	struct bytes v[] = { row->key, item_or_none(row->image), BYTES_NONE, BYTES_NONE };
 	struct tx_lock l;
@@ -181,14 +181,14 @@ static int apply_row(struct replay *r, const struct entry_row *row)
 }
 
 /* A row after the restore time matters only if it releases a lock that was held then. */
-static int apply_later_row(struct replay *r, const struct entry *e, const struct entry_row *row)
+static int apply_later_row(struct naive_replay *r, const struct entry *e, const struct entry_row *row)
 {
 	int code = e->commit > 0 && e->commit <= r->time ? execute(r, COMMIT_LATER, &row->key, 1) : 0;
 
 	return code == 0 && row->lock.n == 0 ? execute(r, END, &row->key, 1) : code;
 }
 
-static int apply_entry(struct replay *r, const struct entry *e)
+static int apply_entry(struct naive_replay *r, const struct entry *e)
 {
 	struct entry_row row;
 	int code = 0;
@@ -201,7 +201,7 @@ static int apply_entry(struct replay *r, const struct entry *e)
 
 /* --- a partition -------------------------------------------------------------------------------------------------- */
 
-static int apply_part(struct replay *r, const struct manifest_row *row)
+static int apply_part(struct naive_replay *r, const struct manifest_row *row)
 {
 	struct buf raw = { 0 }, items = { 0 };
 	enum repo_result got = upload_get(r->a, row, &raw);
@@ -217,7 +217,7 @@ static int apply_part(struct replay *r, const struct manifest_row *row)
 	return code;
 }
 
-static int apply_log(struct replay *r, const struct restore_plan_step *step)
+static int apply_log(struct naive_replay *r, const struct restore_plan_step *step)
 {
 	struct segment_reader log;
 	uint64_t next = step->slot;
@@ -236,7 +236,7 @@ static int apply_log(struct replay *r, const struct restore_plan_step *step)
 	return code;
 }
 
-static bool meets_damage(const struct replay *r, uint64_t from)
+static bool meets_damage(const struct naive_replay *r, uint64_t from)
 {
 	const struct coverage *c = &r->i->coverage;
 
@@ -247,7 +247,7 @@ static bool meets_damage(const struct replay *r, uint64_t from)
 }
 
 /* Prefer a snapshot before the newest one, and old enough that the log has the locks of the restore time. */
-static int apply_partition(struct replay *r, uint64_t group)
+static int apply_partition(struct naive_replay *r, uint64_t group)
 {
 	struct restore_plan plan = { .group = group, .time = r->time, .is_thorough = true }, earlier = plan;
 	int code = restore_plan_make(r->a, r->i, &plan);
@@ -275,7 +275,7 @@ static int apply_partition(struct replay *r, uint64_t group)
 int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time,
                         const struct hash_hmac *secret, struct naive_restore_tally *out)
 {
-	struct replay r = {
+	struct naive_replay r = {
 		.a = a,
 		.i = i,
 		.p = p,

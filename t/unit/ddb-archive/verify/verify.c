@@ -7,6 +7,7 @@
 #include "cmd/ddb-archive/format/backup.h"
 #include "cmd/ddb-archive/verify/findings.h"
 #include "cmd/ddb-archive/verify/verify.h"
+#include "data/tx_lock.h"
 
 #define LOG(first) mem_fmt(BENCH_LOG, TABLE, (uint64_t)7, (uint64_t)(first))
 #define PART(slot) mem_fmt(BENCH_SNAPSHOT "/00000000", TABLE, (uint64_t)7, (uint64_t)(slot))
@@ -413,7 +414,48 @@ TEST(a_gap_is_listed_with_the_time_that_cannot_be_had)
 	bench_close();
 }
 
-CHECK_MAIN(X(an_intact_archive_has_no_finding_and_is_not_written)
+/* An entry that locks the item "b", which does not exist. */
+static void add_lock(struct buf *list, uint64_t slot)
+{
+	static const uint8_t id[TX_LOCK_TXID_N] = { 1 };
+	struct buf e = { 0 }, key = { 0 }, lock = { 0 };
+	struct item_build b;
+
+	item_build_init(&b);
+	item_of(&b, "b", 1);
+	key_of(item_build_view(&b), &key);
+	tx_lock_put(&lock, &(struct tx_lock){ { id, sizeof id }, 1, BYTES_LIT("k"), 1, TX_LOCK_PUT, false, item_build_view(&b) });
+	entry_put_write(&e, slot * 1000, 1);
+	entry_put_row(&e, &(struct entry_row){ ENTRY_ROW_PUT | ENTRY_ROW_LOCK, buf_view(&key), ITEM_EMPTY, .lock = buf_view(&lock) });
+	buf_lenbytes(list, buf_view(&e));
+	item_build_fini(&b);
+	buf_fini(&e);
+	buf_fini(&key);
+	buf_fini(&lock);
+}
+
+TEST(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
+{
+	struct buf list = { 0 };
+
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	begin_table();
+	add_entries(&list, 1, 2);
+	add_lock(&list, 3);
+	add_entries(&list, 4, 5);
+	put_segment(1, &list);
+	add_entry(&list, 6, "b", 1);
+	put_segment(6, &list);
+	put_coverage((struct coverage){ .floor = 500, .time = 6000, .slots = 7 + 1 });
+	bench_spoil(LOG(6), true);
+	CHECK(check(NONE) > 0);
+	CHECK_STR(lost_times(), "2999- ");
+	CHECK_STR(items_at(2999), "a=2 ");
+	bench_close();
+}
+
+CHECK_MAIN(X(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
+           X(an_intact_archive_has_no_finding_and_is_not_written)
 	X(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
 	X(every_time_that_is_still_offered_restores_whichever_two_objects_are_damaged) X(a_range_is_open_until_a_new_snapshot)
 	X(the_newest_segment_is_missed) X(damage_that_only_reading_shows_is_remembered) X(shares_read_each_object_once)
