@@ -278,6 +278,7 @@ int chain_add_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t af
 void chain_add_snapshot(struct chain *c, const struct row_list *parts, struct bytes end)
 {
 	char *key = mem_fmt(CHAIN_DIR "snap/%016" PRIx64 "/end", c->table, c->group, attr_number(end, "Slot"));
+	bool has_left_parent = c->first > 0 && c->begins;
 
 	for (size_t i = 0; i < parts->n; i++) {
 		struct manifest_row row = row_list_at(parts, i);
@@ -286,6 +287,7 @@ void chain_add_snapshot(struct chain *c, const struct row_list *parts, struct by
 	}
 	row_list_put(&c->staged, &(struct manifest_row){ .key = key, .head = end });
 	set_snapshot(c, attr_number(end, "Slot"), end);
+	c->begins |= has_left_parent;
 	c->staged_bytes += c->snapshot_bytes;
 	c->bytes = 0;
 	c->stored.due = c->due;
