@@ -130,7 +130,7 @@ static int load_state(struct archive *a, struct push *p)
 		p->version = 0;
 	}
 	p->floor = row.floor;
-	p->restorable_time = row.time;
+	p->restorable_time = p->loaded_time = row.time;
 	coverage_fini(&row);
 	if (code == 0)
 		code = workers_run(a, p->location.parts, PUSH_AT_ONCE, load_part, &l);

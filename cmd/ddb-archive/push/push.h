@@ -42,6 +42,7 @@ struct push { /* may be run repeatedly */
 	void *arg;
 
 	/* private */
+	uint64_t loaded_time;    /* the restorable time before the last run asked the leaders */
 	bool is_located;         /* since the last run */
 	bool is_last;            /* see push_last_writes */
 	struct push_ahead ahead; /* push_begin keeps it */

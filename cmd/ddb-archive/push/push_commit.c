@@ -81,7 +81,7 @@ uint64_t push_commit_losses(const struct coverage *row)
  */
 uint64_t push_commit_time(const struct push *p, uint64_t time)
 {
-	bool has_lapsed = time <= p->restorable_time && timestamp_is_ahead(time, p->ahead.wall) &&
+	bool has_lapsed = time <= p->loaded_time && timestamp_is_ahead(time, p->ahead.wall) &&
 	                  time > push_newest(p);
 
 	return has_lapsed ? p->confirmed : MAX(time, p->confirmed);
@@ -148,9 +148,11 @@ static bool enters_definition(const struct push *p, bool has_all_logs)
 	return p->version != p->location.table.version && (!p->is_last || has_all_logs);
 }
 
+/* prune may have removed the table since this process entered its definition. */
 static int enter_table(struct archive *a, const struct push *p, struct coverage *row)
 {
-	int code = enters_definition(p, is_done(p)) || row->floor < p->floor ? enter_definition(a, &p->location) : 0;
+	bool may_lack_it = row->floor == 0 || row->floor < p->floor;
+	int code = enters_definition(p, is_done(p)) || may_lack_it ? enter_definition(a, &p->location) : 0;
 
 	for (size_t i = 0; i < p->location.parts && code == 0; i++)
 		code = enter_chain(a, &p->chain[i], row);

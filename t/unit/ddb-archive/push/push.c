@@ -556,8 +556,10 @@ TEST(a_process_that_has_stood_still_takes_no_time_back)
 	set_clocks(NOW + HOUR);
 	push_elsewhere(false);
 	CHECK_INT(folder_refresh(&bench), 0);
-	CHECK_INT(push_commit(&bench, &slow, NULL, NULL), 0);
-	CHECK_INT(announced(), NOW + HOUR);
+	for (int commits = 0; commits < 2; commits++) { /* flush commits twice what it has staged once */
+		CHECK_INT(push_commit(&bench, &slow, NULL, NULL), 0);
+		CHECK_INT(announced(), NOW + HOUR);
+	}
 	stop(&slow);
 }
 
@@ -756,6 +758,19 @@ static int sweep(struct archive *a, void *serial)
 	return 0;
 }
 
+TEST(a_first_push_enters_the_definition_again_if_prune_has_removed_it)
+{
+	struct push p;
+
+	start_unarchived(&p);
+	CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
+	CHECK_INT(push_stage(&bench, &p), 0);
+	CHECK_INT(folder_commit(&bench, remove_table, NULL), 0);
+	CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
+	CHECK_STR(keys_of(FORMAT_LEVEL_MANIFEST, "t/0000000000000005/def/"), "0000000000000001");
+	stop(&p);
+}
+
 TEST(nothing_is_entered_that_does_not_continue_the_manifest)
 {
 	enum { OLDER_COPY, REMOVED, SWEPT, CASES };
@@ -878,6 +893,7 @@ CHECK_MAIN(IN_BOTH_FORMATS
 	X(a_long_push_commits_and_releases_as_it_goes)
 	X(the_first_backup_of_a_table_takes_one_commit_with_its_record_and_no_object_for_its_no_ops)
 	X(segments_may_overlap_those_of_a_faster_process)
+	X(a_first_push_enters_the_definition_again_if_prune_has_removed_it)
 	X(nothing_is_entered_that_does_not_continue_the_manifest)
 	X(no_time_is_entered_over_the_gap_of_another_process)
 	X(a_gap_that_another_process_has_closed_is_not_opened_again)
