@@ -79,8 +79,8 @@ objects() {
 	find "$TEMP/repo/$OLD" -type f -exec cksum {} + | sort
 }
 
-is_stored() { # ARN
-	on real archive_rows --cluster "$OLD" "backup/${1##*/}/done"
+is_stored() { # ARN [HOME that has the keys]
+	on "${2:-real}" archive_rows --cluster "$OLD" "backup/${1##*/}/done"
 }
 
 lists_timelines() { # HOME IDS
@@ -117,7 +117,7 @@ cold_copy() {
 	on drill ddb-archive take-over --cluster "$OLD"
 	refute says drill status take-over
 	on drill ddb-archive prune
-	refute is_stored "$ARN"
+	refute is_stored "$ARN" drill
 	start real
 	wait_for says real events 'another cluster has taken it over'
 	assert_equal "$(archived real)" common
@@ -359,6 +359,10 @@ cold_copy() {
 	on copy ddb ttl notes expires
 	on copy ddb-archive snapshot notes
 	on copy ddb backup notes
+	for _ in {1..20}; do # more commits than prune keeps in any case
+		on copy ddb-archive push
+	done
+	on copy ddb-archive prune
 	on copy ddb down
 	start real
 	wait_for has_forked real

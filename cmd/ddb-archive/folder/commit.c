@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "crypto/keyring.h"
 #include "format/object.h"
 
 #define TRAILER_BYTES (HEARTBEAT_BYTES + 8)
@@ -72,6 +73,31 @@ enum repo_result commit_list(const struct archive *a, bool all, struct commit_li
 	if (out->n > 1)
 		qsort(out->v, out->n, sizeof *out->v, newest_first);
 	free(prefix);
+	return r;
+}
+
+/* A manifest never becomes plain again, so this is a binary search.  As a rule the oldest commit is encrypted. */
+enum repo_result commit_last_plain(const struct archive *a, uint64_t *serial)
+{
+	struct commit_listing l;
+	enum repo_result r = commit_list(a, true, &l);
+
+	*serial = 0;
+	for (size_t low = 0, high = l.n; r == REPO_OK && low < high;) {
+		size_t i = high == l.n ? high - 1 : low + (high - low) / 2;
+		char *name = commit_name(a, l.v[i].serial);
+		uint64_t key_id = KEYRING_NONE;
+
+		r = l.v[i].bytes > 0 ? repo_key_of(a->repo, name, l.v[i].bytes, &key_id) : REPO_OK;
+		if (r == REPO_OK && key_id == KEYRING_NONE) {
+			*serial = l.v[i].serial;
+			high = i;
+		} else {
+			low = i + 1;
+		}
+		free(name);
+	}
+	free(l.v);
 	return r;
 }
 

@@ -24,6 +24,12 @@ bool commit_parse(const char *name, uint64_t *serial);       /* name: within the
 /* List all commits, or only the newest few.  The order in which the storage lists does not matter. */
 enum repo_result commit_list(const struct archive *a, bool all, struct commit_listing *out);
 
+/*
+ * The newest commit that is not encrypted; *serial is 0 if there is none.  When an archive gets its first key, prune keeps
+ * that commit, so that a copy of the cluster or a kit without the key still finds the earlier backups.
+ */
+enum repo_result commit_last_plain(const struct archive *a, uint64_t *serial);
+
 /* Append the bytes that are stored for m.  key_id: as for repo_encrypt. */
 enum repo_result commit_make(const struct archive *a, const struct manifest *m, uint64_t key_id, struct buf *stored);
 enum repo_result commit_get(const struct archive *a, uint64_t serial, struct buf *stored); /* replaces *stored */

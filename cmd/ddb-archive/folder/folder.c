@@ -168,6 +168,20 @@ static enum repo_result load_older(struct archive *a, uint64_t below, struct fol
 	return listed != REPO_OK ? listed : r == REPO_DAMAGED ? REPO_ABSENT : r;
 }
 
+/* Another timeline has got a key that this host lacks.  Its backups from before that may still be readable. */
+static bool load_last_plain(struct archive *a, struct folder_state *s)
+{
+	struct buf stored = { 0 };
+	uint64_t serial;
+
+	s->lacks_key = commit_last_plain(a, &serial) == REPO_OK && serial > 0 &&
+	               commit_get(a, serial, &stored) == REPO_OK &&
+	               open_commit(a, serial, buf_view(&stored), s) == REPO_OK &&
+	               (s->manifest.pages > 0 || row_list_seek(&s->manifest.changes, "t/") < s->manifest.changes.n);
+	buf_fini(&stored);
+	return s->lacks_key;
+}
+
 /*
  * stored: the home's copy of this commit, or empty.  If the commit is damaged, an older one stands in for it.  The
  * heartbeat must still be that of the newest, because a rival may have written it.
@@ -179,6 +193,14 @@ static enum repo_result load_newest(struct archive *a, uint64_t serial, struct b
 	s->newest = serial;
 	if (r == REPO_OK)
 		r = open_commit(a, serial, buf_view(stored), s);
+	if (r == REPO_NO_KEY && strcmp(a->id, a->timeline) != 0) {
+		if (!load_last_plain(a, s)) {
+			manifest_fini(&s->manifest);
+			return open_commit(a, serial, buf_view(stored), s); /* says which key is missing */
+		}
+		s->manifest.head.heartbeat = commit_heartbeat(buf_view(stored));
+		return REPO_OK;
+	}
 	if (r != REPO_DAMAGED && r != REPO_ABSENT)
 		return r;
 	log_warn("%s; using an earlier commit of the manifest", repo_why(a->repo));

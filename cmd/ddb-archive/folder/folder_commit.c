@@ -309,7 +309,12 @@ static enum repo_result commit_edits(struct committing *c)
 		}
 		if (r != REPO_OK || (r = folder_acquire(c->a, &base)) != REPO_OK)
 			return r;
-		r = attempt_commit(c, base);
+		r = base->lacks_key
+		            ? repo_fail(c->a->repo, REPO_NO_KEY,
+		                        "the archive %s has been encrypted with a key that this host does not have; "
+		                        "`ddb kit load` adds the keys of a recovery kit",
+		                        c->a->id)
+		            : attempt_commit(c, base);
 		folder_release(base);
 	}
 	if (c->is_done || (r != REPO_OK && r != REPO_EXISTS))

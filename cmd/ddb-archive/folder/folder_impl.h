@@ -23,7 +23,8 @@ struct folder_state {
 	uint64_t newest, key_id;      /* as in struct folder_info */
 	uint64_t stored_bytes;        /* of the commit */
 	struct legacy_tables *legacy; /* NULL unless the folder has format 1 */
-	bool is_empty;                /* it has no object at all */
+	bool lacks_key; /* of the newest commit, so this is the last plain one, and nothing may be built on it */
+	bool is_empty;  /* it has no object at all */
 
 	/* Set by edits. */
 	unsigned renewal;

@@ -1,5 +1,6 @@
 #include "prune/sweep.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -37,6 +38,7 @@ struct sweep {
 	struct row_list expired; /* what it has expired */
 	struct row_list garbage; /* what the listing has besides */
 	struct row_list commits, pages;
+	bool has_plain;             /* a row has an object that may not be encrypted */
 	bool has_young;             /* an unnamed upload that a commit may still enter */
 	bool has_legacy, is_marked; /* any name of format 1; the heartbeat LEGACY_HEARTBEAT_CONVERTED */
 };
@@ -97,8 +99,10 @@ static int read_named(struct sweep *s)
 	struct rows r = rows_begin(s->a, "%s", "");
 
 	while (rows_next(&r))
-		if (r.row.object != NULL)
+		if (r.row.object != NULL) {
 			add_name(&s->kept, r.row.object, 0);
+			s->has_plain |= r.row.key_id == KEYRING_NONE || r.row.key_id == KEYRING_UNKNOWN;
+		}
 	return rows_end(&r);
 }
 
@@ -116,6 +120,31 @@ static int read_expired(struct sweep *s)
 			row_list_put(&s->expired, &object);
 	}
 	return rows_end(&r);
+}
+
+static void keep_object(struct sweep *s, char *name) /* takes ownership */
+{
+	add_name(&s->kept, name, 0);
+	free(name);
+}
+
+/* Without the archive's first key, only this commit leads to the objects that are still plain (commit_last_plain). */
+static int keep_last_plain(struct sweep *s)
+{
+	struct manifest m = { .pages = 0 };
+	struct buf stored = { 0 };
+	uint64_t serial = 0;
+	enum repo_result r = s->has_plain && s->info.key_id != KEYRING_NONE ? commit_last_plain(s->a, &serial)
+	                                                                    : REPO_OK;
+
+	if (r == REPO_OK && serial > 0 && (r = commit_get(s->a, serial, &stored)) == REPO_OK &&
+	    commit_open(s->a, serial, buf_view(&stored), &m) == REPO_OK)
+		keep_object(s, mem_fmt(COMMIT_DIR "%016" PRIx64, ~serial));
+	for (size_t i = 0; i < m.pages * PAGE_COPIES; i++)
+		keep_object(s, page_name(&m.page[i / PAGE_COPIES], i % PAGE_COPIES));
+	manifest_fini(&m);
+	buf_fini(&stored);
+	return r == REPO_OK || r == REPO_ABSENT || r == REPO_COLD ? 0 : archive_failed(s->a, s->a->id, r);
 }
 
 /* --- what the listing says ---------------------------------------------------------------------------------------- */
@@ -306,7 +335,7 @@ int sweep_folder(struct archive *a, struct erase *e, enum sweep_mode mode, uint6
 	code = read_state(&s);
 	if (code != 0 || (mode == SWEEP_ROUTINE && s.is_futile && !is_older(&s, s.mark_time, MARK_US)))
 		return code;
-	if ((code = read_named(&s)) == 0 && (code = read_expired(&s)) == 0)
+	if ((code = read_named(&s)) == 0 && (code = read_expired(&s)) == 0 && (code = keep_last_plain(&s)) == 0)
 		code = delete_unnamed(&s);
 	if (code == 0 && mode != SWEEP_FULL)
 		code = folder_commit(a, record_sweep, &s);

@@ -346,7 +346,31 @@ TEST(a_listing_in_another_order_may_begin_with_consecutive_commits)
 	bench_close();
 }
 
-CHECK_MAIN(X(a_writer_that_is_behind_applies_its_edit_to_the_newest_manifest) X(a_name_that_prune_has_freed_is_no_commit)
+TEST(without_the_first_key_another_timeline_reads_the_last_plain_commit_and_changes_nothing)
+{
+	struct archive a, other;
+
+	bench_open();
+	a = process_begin(LEVEL);
+	a.repo = open_with_keys("keys");
+	for (uint64_t n = 1; n <= 12; n++) {
+		if (n == 6)
+			add_key();
+		CHECK_INT(put_number(&a, "t/n", n), 0);
+	}
+	other = process_begin(LEVEL);
+	CHECK_INT(folder_refresh(&other), DDB_EXIT_REFUSED); /* the owner itself must not go on without the key */
+	other.timeline[0] = 'f';
+	CHECK_INT(number_of(&other, "t/n"), 5);
+	CHECK_INT(put_number(&other, "t/n", 99), DDB_EXIT_REFUSED);
+	repo_close(a.repo);
+	process_end(&a);
+	process_end(&other);
+	bench_close();
+}
+
+CHECK_MAIN(X(without_the_first_key_another_timeline_reads_the_last_plain_commit_and_changes_nothing)
+           X(a_writer_that_is_behind_applies_its_edit_to_the_newest_manifest) X(a_name_that_prune_has_freed_is_no_commit)
            X(a_listing_in_another_order_may_begin_with_consecutive_commits)
            X(threads_share_commits_and_an_edit_that_fails_leaves_nothing)
            X(foreign_files_and_missing_old_commits_change_nothing_and_a_damaged_commit_costs_only_itself)
