@@ -147,6 +147,13 @@ void claim_advance(struct claim *c, uint64_t series, const struct claim_now *now
 	put_first(c, (size_t)(old - c->series), &s);
 }
 
+void claim_note_stored(struct claim *c, const struct heartbeat *stored)
+{
+	for (size_t i = 0; i < c->n; i++)
+		if (heartbeat_equals(&c->series[i].last, stored))
+			c->series[i].prior_time = c->series[i].time;
+}
+
 void claim_fork(struct claim *c, const char *timeline, const struct heartbeat *foreign, uint64_t epoch)
 {
 	const struct claim_series *s = NULL;

@@ -53,6 +53,8 @@ bool claim_has_reached(const struct claim *c, uint64_t serial); /* in any series
 uint64_t claim_begin(struct claim *c, const struct claim_now *now, bool is_empty);
 /* Draw the next heartbeat of a known series, whose last one is stored. */
 void claim_advance(struct claim *c, uint64_t series, const struct claim_now *now);
+/* Before claim_fork: this heartbeat has won, so the other copy has it, too, and the common history reaches its time. */
+void claim_note_stored(struct claim *c, const struct heartbeat *stored);
 /* Begin a new timeline.  foreign: what claim_owns has refused; NULL: nobody knows when the histories parted. */
 void claim_fork(struct claim *c, const char *timeline, const struct heartbeat *foreign, uint64_t epoch);
 /* Has this cluster run since before the copy that led to this fork, while the other has started? */

@@ -9,6 +9,8 @@
 #include "base/fault.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
+#include "folder/commit.h"
+#include "folder/last_commit.h"
 #include "os/entropy.h"
 #include "timeline/claim_row.h"
 #include "timeline/dispute.h"
@@ -74,9 +76,22 @@ static enum repo_result only_object(struct archive *a, const struct heartbeat *f
 	                 a->id, why_foreign(foreign));
 }
 
+/* The heartbeat of the last commit that this home has made; zeroed if that is unknown. */
+static struct heartbeat last_stored(const struct archive *a)
+{
+	struct buf stored = { 0 };
+	struct heartbeat h = { .serial = 0 };
+
+	if (last_commit_load(a, &stored) > 0 && stored.n > 0)
+		h = commit_heartbeat(buf_view(&stored));
+	buf_fini(&stored);
+	return h;
+}
+
 static enum repo_result fork_timeline(struct archive *a, const struct heartbeat *foreign)
 {
 	char id[CLAIM_ID_DIGITS + 1], *event;
+	const struct heartbeat stored = last_stored(a);
 	struct claim_row row = { .version = 0 };
 	enum repo_result r = read_row(a, &row);
 
@@ -86,6 +101,7 @@ static enum repo_result fork_timeline(struct archive *a, const struct heartbeat 
 	for (unsigned i = 0; i < STEPS_MAX && r == REPO_OK; i++) {
 		enum result replaced;
 
+		claim_note_stored(&row.claim, &stored);
 		claim_fork(&row.claim, id, foreign, row.epoch);
 		replaced = claim_row_replace(a, &row);
 		r = heed(a, replaced, &row);
