@@ -81,8 +81,8 @@ small_tree() {
 				"$p" "$c" --help 2>/dev/null || :
 			done
 		} </dev/null | grep -oE -- '--[a-z0-9-]+' | sort -u >"$BATS_TEST_TMPDIR/help"
-		# The examples of another program may prepare a table with ddb.
-		mandoc -T ascii "$page" | sed 's/.\x08//g' | awk -v p="$p" 'p == "ddb" || !/^ *\$ ddb /' |
+		# The examples of another program may prepare a table with ddb, and any may copy files.
+		mandoc -T ascii "$page" | sed 's/.\x08//g' | awk -v p="$p" '(p == "ddb" || !/^ *\$ ddb /) && !/^ *(rsync|rclone) /' |
 			grep -oE -- '--[a-z0-9-]+' | sort -u >"$BATS_TEST_TMPDIR/page"
 		# --help and --version are described once, for all programs.
 		run diff <(grep -vxE -- '--(help|version)' "$BATS_TEST_TMPDIR/help") \

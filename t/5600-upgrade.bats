@@ -170,7 +170,7 @@ commit_timestamps() {
 	exec {lock}<&-
 	wait_for grep -qx 'format 6' "$DDB_HOME/cluster"
 	transact_and_restore 2
-	level '.level == 10'
+	level '.level == 11' # the archive has got a manifest
 }
 
 # bats test_tags=long
