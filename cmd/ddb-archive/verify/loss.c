@@ -121,9 +121,15 @@ static int note_lock(void *outcome, const struct entry *e, const struct entry_ro
 	return 0;
 }
 
+static bool holds_locks(void *outcome)
+{
+	return tx_outcome_has_locks(outcome);
+}
+
 /*
- * An item may be locked where the readable log ends.  Only the lost entries tell whether its transaction has committed,
- * so the times since that lock are lost as well.  No row shows locks, so this reads the log since the last snapshot.
+ * An item may be locked before *first, and released by an entry that is lost.  Only that entry tells whether its
+ * transaction has committed, so the times since the lock are lost as well.  No row shows locks, so this reads the log
+ * since the last snapshot.
  */
 static int include_locked_times(struct loss *l, struct bytes partition, uint64_t *first)
 {
@@ -134,14 +140,15 @@ static int include_locked_times(struct loss *l, struct bytes partition, uint64_t
 		            .low = object_bytes(partition, "Low"),
 		            .high = object_bytes(partition, "High"),
 		            .row = note_lock,
+		            .reads_on = holds_locks,
 		            .arg = outcome };
 	int code = restore_plan_make(l->a, l->i, &r.plan);
 
 	tx_outcome_begin(outcome, r.plan.time);
-	if (code == 0 && (code = replay_run(&r)) == 0)
+	if (code == 0 && (code = replay_run(&r)) != 0)
 		*first = MIN(*first, tx_outcome_oldest_lock(outcome));
 	tx_outcome_free(outcome);
-	return code == DDB_EXIT_UNAVAILABLE ? code : 0; /* further damage is found when its object is checked */
+	return code == DDB_EXIT_UNAVAILABLE ? code : 0;
 }
 
 static uint64_t next_snapshot(const struct inventory_group *g, uint64_t time)
@@ -165,10 +172,16 @@ static int check_period(struct loss *l, const struct inventory_group *g, struct 
 
 		code = check_plan(l, &p, &is_lost);
 		begin = MAX(period.from, p.snapshot != NULL ? p.snapshot->time : 0);
-		if (code != 0 || !is_lost || (code = find_first_lost(l, g->group, begin, time, &first)) != 0)
-			continue;
-		if (first > begin)
+		first = time + 1;
+		p.until = UINT64_MAX;
+		if (code == 0 && is_lost)
+			code = find_first_lost(l, g->group, begin, time, &first);
+		else if (code == 0 && time == period.to) /* the log may go on after the period, up to a gap */
+			code = check_plan(l, &p, &is_lost);
+		if (code == 0 && is_lost && first > begin)
 			code = include_locked_times(l, partition, &first);
+		if (code != 0 || first > time)
+			continue;
 		if (lost.to > 0 && lost.from != time)
 			coverage_exclude(out, &lost);
 		if (lost.to == 0 || lost.from != time)
