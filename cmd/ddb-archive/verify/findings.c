@@ -118,6 +118,16 @@ int findings_tables(struct archive *own, const char *folder, uint64_t **v, size_
 	return rows_end(&r);
 }
 
+int findings_hash(struct archive *own, uint64_t *hash)
+{
+	struct rows r = rows_begin(own, DAMAGE);
+
+	*hash = BYTES_FNV;
+	while (rows_next(&r))
+		*hash = bytes_fnv(*hash, r.row.head);
+	return rows_end(&r);
+}
+
 int findings_acknowledge(struct archive *own, const char *name, uint64_t *n)
 {
 	struct rows r = rows_begin(own, DAMAGE);

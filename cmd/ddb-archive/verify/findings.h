@@ -33,6 +33,7 @@ int findings_put_new(struct archive *own, const char *folder, const struct findi
 void findings_fini(struct finding *f);
 /* Append the tables of the folder that have a row to *v, which has *n elements. */
 int findings_tables(struct archive *own, const char *folder, uint64_t **v, size_t *n);
+int findings_hash(struct archive *own, uint64_t *hash); /* of all findings; it changes whenever one does */
 /* An edit.  Acknowledges the findings of the tables with this name, or all if it is NULL, and counts them in *n. */
 int findings_acknowledge(struct archive *own, const char *name, uint64_t *n);
 

@@ -240,6 +240,7 @@ int verdict_make(struct archive *a, const struct verdict_folder *f, uint64_t tab
 		code = table != FINDINGS_OTHER ? judge_table(&j, &i) : 0;
 		out->is_due |= now->objects + now->text.n + j.old.objects + j.old.text.n > 0;
 	}
+	out->forgets = now->objects < j.old.objects;
 	now->acknowledged = now->text.n == 0 || (j.old.acknowledged && !out->is_new);
 	if (table != FINDINGS_OTHER && now->text.n > 0 && (now->objects > 0 || !now->acknowledged)) {
 		out->lines++;

@@ -26,6 +26,7 @@ struct verdict {
 	bool is_due;            /* the manifest has something of it, or should have */
 	uint64_t lines;         /* of findings, for the log */
 	uint64_t missing_key;   /* as in struct loss */
+	bool forgets;           /* the stored finding has more faulty objects */
 };
 
 /*

@@ -18,6 +18,7 @@
 #include "verify/verdict.h"
 
 #define LOST_PAGE "both copies of a page of its manifest"
+#define ATTEMPTS_MAX 3
 #define EVENTS_MAX 10 /* of one check */
 
 struct check {
@@ -25,7 +26,9 @@ struct check {
 	struct archive own, of;
 	struct verdict_folder folder;
 	bool records;
-	uint64_t *table; /* to judge; afterwards those whose verdicts are to be stored */
+	uint64_t known;    /* a hash of all findings, when the check began */
+	bool is_overtaken; /* another check has found more since */
+	uint64_t *table;   /* to judge; afterwards those whose verdicts are to be stored */
 	size_t tables;
 	char *event[EVENTS_MAX]; /* about new losses; owned */
 	size_t events;
@@ -203,7 +206,10 @@ static int judge_tables(struct check *c)
 	return code;
 }
 
-/* The tables are judged again, because another writer may have added a snapshot or pruned a backup. */
+/*
+ * The tables are judged again, because another writer may have added a snapshot or pruned a backup.  A check may take
+ * hours, and must not erase what a later one has found meanwhile.
+ */
 static int store_verdicts(struct archive *a, void *arg)
 {
 	struct check *outside = arg, c = *outside;
@@ -212,11 +218,16 @@ static int store_verdicts(struct archive *a, void *arg)
 	c.own = predecessor_view(a, a->timeline);
 	c.of = predecessor_view(a, c.folder.id);
 	c.folder.backups = (struct records){ .n = 0 };
-	code = list_backups(&c);
+	code = findings_hash(&c.own, &c.known);
+	if (code == 0)
+		code = list_backups(&c);
 	for (size_t i = 0; i < c.tables && code == 0; i++) {
 		struct verdict v;
 
-		if ((code = verdict_make(a, &c.folder, c.table[i], false, &v)) == 0)
+		code = verdict_make(a, &c.folder, c.table[i], false, &v);
+		if (code == 0 && v.forgets && c.known != outside->known && !predecessor_is_view(a))
+			outside->is_overtaken = true;
+		else if (code == 0)
 			code = verdict_store(a, &c.folder, &v);
 		verdict_fini(&v);
 	}
@@ -261,7 +272,7 @@ static int find_role(struct check *c)
 	return code;
 }
 
-int verify_folder(struct archive *a, struct verify *v)
+static int check_once(struct archive *a, struct verify *v, bool *is_overtaken)
 {
 	struct check c = { v, predecessor_view(a, a->timeline), *a,
 		           .folder = { a->id, .is_thorough = v->is_thorough } };
@@ -269,6 +280,8 @@ int verify_folder(struct archive *a, struct verify *v)
 
 	if (code == 0 && is_whole(v))
 		code = check_manifest(&c);
+	if (code == 0)
+		code = findings_hash(&c.own, &c.known);
 	if (code == 0)
 		code = list_backups(&c);
 	if (code == 0)
@@ -284,6 +297,21 @@ int verify_folder(struct archive *a, struct verify *v)
 	free(c.table);
 	faults_fini(&c.folder.faults);
 	records_fini(&c.folder.backups);
+	*is_overtaken = c.is_overtaken;
+	return code;
+}
+
+/* A check that has stopped at its time limit is not repeated. */
+int verify_folder(struct archive *a, struct verify *v)
+{
+	const struct verify asked = *v;
+	bool is_overtaken;
+	int code = check_once(a, v, &is_overtaken);
+
+	for (unsigned i = 1; i < ATTEMPTS_MAX && code == 0 && is_overtaken && v->search.at == NULL; i++) {
+		*v = asked;
+		code = check_once(a, v, &is_overtaken);
+	}
 	return code;
 }
 

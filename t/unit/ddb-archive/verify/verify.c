@@ -436,25 +436,48 @@ static void add_lock(struct buf *list, uint64_t slot)
 
 TEST(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
 {
-	struct buf list = { 0 };
+	for (size_t gaps = 0; gaps < 2; gaps++) { /* with the gap, the lost segment has no time that is offered */
+		struct coverage_range gap = { COVERAGE_GAP, 4000, .to = COVERAGE_OPEN };
+		struct buf list = { 0 };
+
+		bench_open_at(FORMAT_LEVEL_MANIFEST);
+		begin_table();
+		add_entries(&list, 1, 2);
+		add_lock(&list, 3);
+		add_entries(&list, 4, 5);
+		put_segment(1, &list);
+		add_entry(&list, 6, "b", 1);
+		put_segment(6, &list);
+		put_coverage((struct coverage){ .floor = 500, .time = 6000, .slots = 7 + 1, .range = &gap, .ranges = gaps });
+		bench_spoil(LOG(6), true);
+		CHECK(check(NONE) > 0);
+		CHECK_STR(lost_times(), "2999- ");
+		CHECK_STR(items_at(2999), "a=2 ");
+		bench_close();
+	}
+}
+
+TEST(a_slow_check_does_not_erase_what_a_later_one_has_found)
+{
+	struct verify v = { .search.share = NONE, .table = TABLE, .is_silent = true };
+	struct archive slow;
 
 	bench_open_at(FORMAT_LEVEL_MANIFEST);
-	begin_table();
-	add_entries(&list, 1, 2);
-	add_lock(&list, 3);
-	add_entries(&list, 4, 5);
-	put_segment(1, &list);
-	add_entry(&list, 6, "b", 1);
-	put_segment(6, &list);
-	put_coverage((struct coverage){ .floor = 500, .time = 6000, .slots = 7 + 1 });
-	bench_spoil(LOG(6), true);
-	CHECK(check(NONE) > 0);
-	CHECK_STR(lost_times(), "2999- ");
-	CHECK_STR(items_at(2999), "a=2 ");
+	put_history();
+	slow = process_begin(FORMAT_LEVEL_MANIFEST);
+	CHECK_INT(folder_refresh(&slow), 0);
+	bench_spoil(LOG(16), true);
+	CHECK_INT(in_folder("printf damage | dd of=$(echo t/*/g/*7/log/0000000000000004-*) bs=1 seek=40 conv=notrunc status=none"), 0);
+	CHECK(check(ALL) > 0);
+	CHECK_INT(verify_folder(&slow, &v), 0);
+	CHECK_INT(folder_refresh(&bench), 0);
+	CHECK_STR(lost_times(), "3000-9500 15000- ");
+	process_end(&slow);
 	bench_close();
 }
 
-CHECK_MAIN(X(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
+CHECK_MAIN(X(a_slow_check_does_not_erase_what_a_later_one_has_found)
+           X(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
            X(an_intact_archive_has_no_finding_and_is_not_written)
 	X(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
 	X(every_time_that_is_still_offered_restores_whichever_two_objects_are_damaged) X(a_range_is_open_until_a_new_snapshot)
