@@ -2,7 +2,7 @@
 #   t/unit/                a test for each file, with common/ linked in; the folders mirror common/ and cmd/
 #   t/fuzz/*.c             a fuzz target each, the same way, driver.c supplying main
 #   t/tools/*.c t/bench/*.c   a program each, the same way
-#   t/sim/ t/regions/ t/routers/ t/crash/ t/kill/   one program each, as build/.../t/sim/sim
+#   t/sim/ t/regions/ t/routers/ t/archive/ t/crash/ t/kill/   one program each, as build/.../t/sim/sim
 # A test that includes a header of a program, as "cmd/ddb-router/api/api.h", itself or by way of a header of the tests, has that
 # program, less main.c, linked in.
 
@@ -122,6 +122,11 @@ $(build)/t/routers/routers: libs := $(filter-out -luv,$(libs))
 $(build)/t/routers/routers: $(call objects,t/routers/*.c t/lib/heap.c $(addprefix t/kill/,hist.c lin*.c marks.c ser.c work*.c)) \
 		$(call objects,cmd/ddb-node/host.c cmd/ddb-bench/bench_http.c) $(patsubst %,$(obj)/t/routers/copies/%.o,$(copies) autoadmin_host) \
 		$(simulated) $(patsubst %,$(obj)/lib%.a,router node autoadmin memds) $(common)
+	$(link)
+
+# It runs the commands of ddb-archive.
+$(build)/t/archive/archive: LDFLAGS += $(shell sed -n 's/^WRAP[^,]*, \([a-z_0-9]*\),.*/-Wl,--wrap=\1/p' t/archive/*.c)
+$(build)/t/archive/archive: $(call objects,t/archive/*.c t/lib/dice.c t/lib/seeds.c) $(obj)/libarchive.a $(common)
 	$(link)
 
 # Its checkers of histories are linked into unit tests as well.
