@@ -252,6 +252,13 @@ static void connect_origin(const struct sources *all, struct node *x, const stru
 	}
 }
 
+/* The cluster may have written after its fork and before its first snapshot, and no folder has those times. */
+static bool is_after_fork(const struct node *x, uint64_t time)
+{
+	return x->is_archived && x->t.coverage.time > time && x->origin != NULL && x->origin->source->link.is_fork &&
+	       time > x->origin->source->link.end;
+}
+
 /* The node whose folder has the table as of that time: x, or one that it continues.  NULL: none has the table at all. */
 static struct node *find_archived(struct node *x, uint64_t time)
 {
@@ -260,7 +267,8 @@ static struct node *find_archived(struct node *x, uint64_t time)
 	for (unsigned depth = 0; x != NULL && depth < PREDECESSOR_DEPTH_MAX; x = x->origin, depth++) {
 		if (x->is_archived && (found == NULL || x->t.name != NULL))
 			found = x;
-		if (recover_plan_latest(&x->t, time) > 0 || recover_plan_backup(&x->t, time) > 0)
+		if (recover_plan_latest(&x->t, time) > 0 || recover_plan_backup(&x->t, time) > 0 ||
+		    is_after_fork(x, time))
 			break;
 	}
 	return found;
