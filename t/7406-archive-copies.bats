@@ -93,7 +93,9 @@ column() { # FIELD
 	find "$TEMP/copy/$WEST" -type f -delete
 	find "$TEMP/copy/$OLD/commit" -type f | sort | tail -n +2 | xargs rm
 	recover_copy 3 --dry-run
-	assert_equal "$(column result) $(column time)" "planned,left out ${newest%,*},null"
+	assert_equal "$(column result) $(column time | cut -d , -f 2)" "planned,left out null"
+	# The other table has its own latest time, which is the common one or a moment later.
+	[[ ! $(column time | cut -d , -f 1) < ${newest%,*} ]]
 
 	copy_all
 	later_objects "$WEST" | xargs truncate -s 10
