@@ -107,6 +107,17 @@ static bool load_last_segment(struct rows *r, struct chain *c)
 	return intact;
 }
 
+/* The log after a snapshot may begin within an earlier segment.  If that stems from format 1, its object tells. */
+static void load_overlapping_head(struct rows *r, struct chain *c)
+{
+	enum repo_result result = rows_load_head(r);
+
+	if (result == REPO_DAMAGED || result == REPO_ABSENT || predecessor_has_foreign_key(r->a, result))
+		c->broken = true;
+	else if (result != REPO_OK)
+		r->code = archive_failed(r->a, r->row.key, result);
+}
+
 /* Go back from the last intact segment to the snapshot.  A damaged one at the end will be written again. */
 static int load_log(struct archive *a, struct chain *c)
 {
@@ -118,6 +129,8 @@ static int load_log(struct archive *a, struct chain *c)
 		c->stored.last_row = MAX(c->stored.last_row, first);
 		if (reached == 0 && !load_last_segment(&r, c))
 			continue;
+		if (first < from && reached > from)
+			load_overlapping_head(&r, c);
 		c->broken |= r.row.head.n > 0 && attr_number(r.row.head, "Last") + 1 < reached;
 		c->bytes += first >= from ? r.row.bytes : 0;
 		reached = first;

@@ -187,13 +187,17 @@ TEST(a_gap_is_never_restored_over)
 	CHECK_INT(b.next, 6);
 	CHECK_INT(append(&a, 6, 8), 0);
 	CHECK_INT(chain_of_bench().whole, 6);              /* which is behind the snapshot */
+	a = chain_of_bench();
+	CHECK(chain_awaits_snapshot(&a));
 	CHECK_STR(items_at(3000), "a=3 ");
 	CHECK_STR(items_at(3300), "a=3 ");       /* it was complete up to then */
 	CHECK_STR(items_at(3301), "exit 8");
 	CHECK_STR(items_at(8000), "exit 8");
 	put_snapshot(9, 8500, "a", 8);
 	CHECK_INT(chain_of_bench().snapshot, 9);
-	CHECK_INT(chain_of_bench().whole, 9);
+	a = chain_of_bench();
+	CHECK(!chain_awaits_snapshot(&a));
+	CHECK_STR(items_at(3301), "exit 8");
 	CHECK_STR(items_at(8499), "exit 8");
 	CHECK_STR(items_at(8500), "a=8 ");
 	a = chain_of_bench();
@@ -266,19 +270,35 @@ TEST(the_newest_snapshot_before_the_time_is_used)
 /* b took a snapshot at 4 and died.  The log is a's, and has no segment that begins there. */
 TEST(a_snapshot_in_the_middle_of_a_segment)
 {
-	struct chain a;
+	BENCH_IN_BOTH_FORMATS {
+		struct chain a = begin();
 
-	bench_open();
-	a = begin();
-	CHECK_INT(append(&a, 1, 5), 0);
-	put_snapshot(4, 3500, "a", 3);
-	CHECK_STR(items_at(5000), "a=5 ");
-	CHECK_INT(append(&a, 6, 8), 0);
-	CHECK_STR(items_at(3500), "a=3 ");
-	CHECK_STR(items_at(5000), "a=5 ");
-	CHECK_STR(items_at(7000), "a=7 ");
-	CHECK(chain_of_bench().whole > chain_of_bench().snapshot);   /* so another one is taken */
-	bench_close();
+		CHECK_INT(append(&a, 1, 5), 0);
+		put_snapshot(4, 3500, "a", 3);
+		CHECK_STR(items_at(5000), "a=5 ");
+		CHECK_INT(append(&a, 6, 8), 0);
+		CHECK_STR(items_at(3500), "a=3 ");
+		CHECK_STR(items_at(5000), "a=5 ");
+		CHECK_STR(items_at(7000), "a=7 ");
+		a = chain_of_bench();
+		CHECK(!chain_awaits_snapshot(&a));
+	}
+}
+
+/* The segment before the snapshot does not reach the one after it. */
+TEST(a_hole_after_a_snapshot_needs_another_one)
+{
+	BENCH_IN_BOTH_FORMATS {
+		struct chain a;
+
+		put_snapshot(1, 500, NULL, 0);
+		put_slots(1, 4);
+		put_snapshot(4, 3500, "a", 3);
+		put_slots(6, 8);
+		CHECK_STR(items_at(3000), "a=3 ");
+		a = chain_of_bench();
+		CHECK(chain_awaits_snapshot(&a));
+	}
 }
 
 /* The same, but a's own snapshot took longer than b's.  Then only b's is as old as the first times. */
@@ -400,4 +420,5 @@ CHECK_MAIN(X(a_child_that_has_inherited_a_gap_does_not_rely_on_its_parent_after_
 	X(another_entry_in_the_same_slot_is_not_committed) X(entries_that_make_no_sense_are_refused) X(a_damaged_last_segment_is_written_again)
 	X(a_gap_is_never_restored_over)
 	X(a_time_is_not_called_lost_while_the_backups_cannot_be_listed) X(a_snapshot_and_the_log_behind_it) X(the_newest_snapshot_before_the_time_is_used)
-	X(a_snapshot_in_the_middle_of_a_segment) X(the_later_of_two_snapshots_ends_first) X(segments_that_overlap) X(segments_that_overlap_and_end) X(locks_are_no_items))
+	X(a_snapshot_in_the_middle_of_a_segment) X(a_hole_after_a_snapshot_needs_another_one)
+	X(the_later_of_two_snapshots_ends_first) X(segments_that_overlap) X(segments_that_overlap_and_end) X(locks_are_no_items))
