@@ -49,7 +49,8 @@ void history_explain(struct buf *why, struct bytes name, const struct coverage_r
 	if (r->kind == COVERAGE_GAP)
 		buf_str(why, "its archive has a gap; see `ddb-archive list --gaps`");
 	else if (r->kind == COVERAGE_DAMAGE)
-		buf_fmt(why, "its archive is damaged: %s", r->why);
+		buf_fmt(why, "its archive is damaged%s%s", r->why[0] != '\0' ? ": " : "; see `ddb-archive verify`",
+		        r->why);
 	else
 		buf_str(why, "its timestamps are ahead or behind, because clocks were set back; see CLOCKS in "
 		             "ddb-archive(8)");

@@ -75,7 +75,8 @@ TEST(damage_that_no_snapshot_has_followed_ends_the_latest_time)
 	CHECK_STR(periods(), "0-4 ");
 	CHECK(prints(cmd_list, "--json", "t", 0, "\"to\":\"1970-01-01T00:00:04.000000Z\""));
 	CHECK(prints(cmd_list, "--json", "--gaps", 0, "\"partition\":7,\"from\":\"1970-01-01T00:00:04.000000Z\",\"to\":null"));
-	CHECK(restores(NULL, 0, "{\"N\":\"4\"}"));
+	CHECK(restores(NULL, DDB_EXIT_WINDOW, ""));
+	CHECK(restores("--to-time=1970-01-01T00:00:04Z", 0, "{\"N\":\"4\"}"));
 	CHECK(restores("--to-time=1970-01-01T00:00:05Z", DDB_EXIT_WINDOW, ""));
 	bench_close();
 }
@@ -113,6 +114,18 @@ TEST(an_error_names_the_times_around_all_ranges_that_overlap)
 	CHECK_INT(history_check(&bench, &c, BYTES_LIT("t"), COVERAGE_LOST, 3 * SECOND), 0);
 }
 
+TEST(an_error_names_the_cause_of_damage_or_else_the_command_that_finds_it)
+{
+	struct coverage_range range = { COVERAGE_DAMAGE, 4 * SECOND, COVERAGE_OPEN, .group = 7 };
+	struct coverage c = { .range = &range, .ranges = 1 };
+
+	CHECK_INT(history_check(&bench, &c, BYTES_LIT("t"), COVERAGE_DAMAGE, 5 * SECOND), DDB_EXIT_WINDOW);
+	CHECK(strstr(bench_why, "04.000000Z; after that its archive is damaged; see `ddb-archive verify`") != NULL);
+	snprintf(range.why, sizeof range.why, "x is missing");
+	CHECK_INT(history_check(&bench, &c, BYTES_LIT("t"), COVERAGE_DAMAGE, 5 * SECOND), DDB_EXIT_WINDOW);
+	CHECK(strstr(bench_why, "its archive is damaged: x is missing") != NULL);
+}
+
 TEST(drill_finds_a_snapshot_whose_items_are_not_those_of_the_log)
 {
 	open_archive((struct coverage){ .ranges = 0 });
@@ -126,4 +139,4 @@ TEST(drill_finds_a_snapshot_whose_items_are_not_those_of_the_log)
 
 CHECK_MAIN(X(damage_that_no_snapshot_has_followed_ends_the_latest_time) X(the_times_around_repaired_damage_are_restored_and_none_within_it)
 	X(an_offline_restore_stays_before_a_transaction_that_may_be_archived_in_part) X(an_error_names_the_times_around_all_ranges_that_overlap)
-	X(drill_finds_a_snapshot_whose_items_are_not_those_of_the_log))
+	X(an_error_names_the_cause_of_damage_or_else_the_command_that_finds_it) X(drill_finds_a_snapshot_whose_items_are_not_those_of_the_log))
