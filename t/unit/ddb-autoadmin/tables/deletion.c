@@ -211,7 +211,7 @@ TEST(a_table_of_the_same_name_gets_a_final_backup_of_its_own)
 	begin_dropped(&r);
 	tell(&r, "job-abandon", "{}");
 	CHECK(is_gone(&r));
-	tell(&r, "create", TABLE_WITH("'Recovery':{'Enabled':true},'" DELETION_SETTLED "':2"));
+	tell(&r, "create", TABLE_WITH("'BillingMode':'PAY_PER_REQUEST','Recovery':{'Enabled':true},'" DELETION_SETTLED "':2"));
 	CHECK_STR(region_shows(&r, DELETION_SETTLED), "");
 	CHECK_INT(drop(&r), RESULT_OK);
 	close_groups(&r);
