@@ -70,7 +70,9 @@ static int put_fixed_time(struct archive *a, void *arg)
 	return backup_fix_time(&in_edit, x->time, push_newest(&x->p));
 }
 
-/* The step with the time shares the commit that makes this time restorable.  *due: a partition is due for a snapshot. */
+/*
+ * The step with the time shares the commit that makes this time restorable.  *due: a partition is due for a snapshot.
+ */
 static int fix_time(struct archive *a, struct job_state *r, const char *table, bool *due)
 {
 	struct fixing x = { r, { .edit = put_fixed_time, .arg = &x }, 0 };
@@ -104,8 +106,8 @@ static int finish_at_fixed_time(struct archive *a, struct job_state *r, const ch
 
 /*
  * The time is chosen after the reading, because an open table accepts writes meanwhile.  A table that is DELETING
- * accepts none, but its prepared transactions still commit, perhaps with a timestamp beyond all of its entries.  A first
- * final time waits for these transactions, and so the second one includes them.
+ * accepts none, but its prepared transactions still commit, perhaps with a timestamp beyond all of its entries.  A
+ * first final time waits for these transactions, and so the second one includes them.
  */
 static int archive_last_writes(struct archive *a, const struct job_state *r, struct push *p, uint64_t *time,
                                bool *is_lost)

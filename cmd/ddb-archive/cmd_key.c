@@ -263,7 +263,9 @@ static int remove_key(struct key_command *k, const struct key_usage *u)
 	return code;
 }
 
-/* A key that `ddb encrypt` has made is not announced yet.  An archive that is still empty gets it with a later count. */
+/*
+ * A key that `ddb encrypt` has made is not announced yet.  An archive that is still empty gets it with a later count.
+ */
 static void announce_counted_key(const struct key_command *k, const struct key_usage *u)
 {
 	bool announced, has_objects = false;
@@ -287,7 +289,9 @@ static int use_count(struct key_command *k, const struct key_usage *u)
 	return code == 0 && k->rewrite ? check_rewritten(k, u) : code;
 }
 
-/* Only `ddb kit` can compare the last kit with the present keys.  Scripts may rely on a rewrite, so it is not refused. */
+/*
+ * Only `ddb kit` can compare the last kit with the present keys.  Scripts may rely on a rewrite, so it is not refused.
+ */
 static void warn_of_kits(const struct key_command *k)
 {
 	char *program = spawn_sibling("ddb");

@@ -9,7 +9,9 @@
 
 /* Does the archive need a key that this host does not have?  Logs nothing.  Also false without a timely response. */
 bool kit_archive_misses_key(const char *home);
-/* Is it certain that the archive needs no other key than this host has?  Has no time limit.  False after logging why. */
+/*
+ * Is it certain that the archive needs no other key than this host has?  Has no time limit.  False after logging why.
+ */
 bool kit_archive_needs_only_own_keys(const char *home);
 
 #endif

@@ -1,11 +1,12 @@
 /*
- * The cluster's own folder is refreshed for every listing, which usually needs no request.  A predecessor changes in two
- * ways.  Its owner may still run, and we want to show that soon, without promising when.  So it is refreshed after a
- * pause that grows with the cost of reading it.  Or this cluster has taken it over, and deletes its backups.  That comes
- * with commits in the own folder, so each of those also causes a refresh.
+ * The cluster's own folder is refreshed for every listing, which usually needs no request.  A predecessor changes in
+ * two ways.  Its owner may still run, and we want to show that soon, without promising when.  So it is refreshed after
+ * a pause that grows with the cost of reading it.  Or this cluster has taken it over, and deletes its backups.  That
+ * comes with commits in the own folder, so each of those also causes a refresh.
  *
- * The records of a folder are read again if a manifest has changed.  A folder of format 1 does not show that, and reading
- * thousands of its backups takes seconds.  But once the cluster has a manifest, it converts any folder that it changes.
+ * The records of a folder are read again if a manifest has changed.  A folder of format 1 does not show that, and
+ * reading thousands of its backups takes seconds.  But once the cluster has a manifest, it converts any folder that it
+ * changes.
  * So a predecessor that still has format 1 is read only after the pause.
  */
 #include "agent/listing.h"

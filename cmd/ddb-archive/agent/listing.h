@@ -1,6 +1,7 @@
 /*
  * listing: the backups, exports, imports or bulk puts of the cluster and its predecessors, as clients see them.
- * The records of each folder are kept between calls, so that a further page, or a folder of format 1, is not read again.
+ * The records of each folder are kept between calls, so that a further page, or a folder of format 1, is not read
+ * again.
  * Only one thread may use a listing.
  */
 #ifndef ARCHIVE_AGENT_LISTING_H

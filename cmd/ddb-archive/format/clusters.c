@@ -108,8 +108,8 @@ int clusters_need_other(struct archive *view)
 }
 
 /*
- * Leave out a cluster that has neither archived nor recovered a table, such as an abandoned attempt at a recovery.  Data
- * objects count even without their commits, because a copy may lack those.
+ * Leave out a cluster that has neither archived nor recovered a table, such as an abandoned attempt at a recovery.
+ * Data objects count even without their commits, because a copy may lack those.
  */
 static int leave_out_unused(struct archive *a, struct listed_cluster *x)
 {
@@ -189,7 +189,8 @@ static void narrow_down(struct clusters *c)
 
 /*
  * An older recovery kit does not open the manifests of successors, so leave those out.  But if the keys open no other
- * manifest either, the right kit has probably not been loaded, and the operator chooses.  Returns true if any is left out.
+ * manifest either, the right kit has probably not been loaded, and the operator chooses.  Returns true if any is left
+ * out.
  */
 static bool leave_out_locked(struct clusters *c)
 {

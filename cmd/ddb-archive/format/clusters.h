@@ -20,7 +20,8 @@ int clusters_need_other(struct archive *view);
 /*
  * Set id to `named`, or if that is NULL to the one cluster in the repository other than the home's.  One that was lost
  * and recovered into another of them does not count, nor does one without tables.
- * Sets *is_unsure if a cluster is left out because its key is missing.  Fails if there is none, or several, which it lists.
+ * Sets *is_unsure if a cluster is left out because its key is missing.  Fails if there is none, or several, which it
+ * lists.
  */
 int clusters_find_lost(struct archive *a, const struct archive_options *o, const char *named,
                        char id[CLUSTERS_ID_DIGITS + 1], bool *is_unsure);

@@ -80,8 +80,8 @@ static struct inventory_snapshot *add_snapshot(struct inventory_group *g, uint64
 }
 
 /*
- * In format 1 only the sum of their sizes shows that a part was cut off.  A part may have been encrypted since.  Or it is
- * plain, because a process without the key was first to write it.
+ * In format 1 only the sum of their sizes shows that a part was cut off.  A part may have been encrypted since.  Or it
+ * is plain, because a process without the key was first to write it.
  */
 static bool has_bytes(const struct inventory_snapshot *s, uint64_t noted)
 {

@@ -3,7 +3,8 @@
  *
  * inventory_open and inventory_list read only the table's coverage and definition.  inventory_load adds the snapshots
  * and segments, of which there may be many.  Nothing here reads a data object, except the heads of segments from
- * format 1.  Those are filled in on demand, even through a const pointer, so only one thread at a time may ask for them.
+ * format 1.  Those are filled in on demand, even through a const pointer, so only one thread at a time may ask for
+ * them.
  * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef ARCHIVE_FORMAT_INVENTORY_H
@@ -59,7 +60,9 @@ struct inventory {
 /* A table that the archive does not have has no definition, and no rows.  Call inventory_fini in either case. */
 int inventory_open(struct archive *a, uint64_t table, struct inventory *out);
 int inventory_load(struct archive *a, struct inventory *i);
-/* Load enough for restores to `time` and later.  The oldest snapshots, and the log before the others, may be left out. */
+/*
+ * Load enough for restores to `time` and later.  The oldest snapshots, and the log before the others, may be left out.
+ */
 int inventory_load_since(struct archive *a, struct inventory *i, uint64_t time);
 int inventory_read(struct archive *a, uint64_t table, struct inventory *out); /* open and load */
 void inventory_fini(struct inventory *i);

@@ -25,8 +25,8 @@ struct reseal {
 };
 
 /*
- * A new checksum must not hide damage, so a damaged object stays.  A small object of format 1 still has a row if its key
- * was missing at the conversion; it now becomes the head of that row.
+ * A new checksum must not hide damage, so a damaged object stays.  A small object of format 1 still has a row if its
+ * key was missing at the conversion; it now becomes the head of that row.
  */
 static int copy_object(struct archive *a, size_t i, void *arg)
 {

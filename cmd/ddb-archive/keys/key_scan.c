@@ -103,8 +103,8 @@ static void add_commits(struct scan *s, size_t first, size_t end)
 /* --- a folder ----------------------------------------------------------------------------------------------------- */
 
 /*
- * The object of a row counts even if the listing lacks it, because it needs its key when it is put back.  So it is added
- * here, and has no bytes left for the listing.  An expired object counts only while it is listed.
+ * The object of a row counts even if the listing lacks it, because it needs its key when it is put back.  So it is
+ * added here, and has no bytes left for the listing.  An expired object counts only while it is listed.
  */
 static int add_rows(struct scan *s)
 {

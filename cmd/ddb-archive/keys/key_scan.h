@@ -12,8 +12,9 @@
 #include "run/cron.h"
 
 /*
- * Only one process of a home may scan at a time.  If the cluster's own manifest needs a missing key, its predecessors are
- * unknown, and are left out.  Returns 0, or an exit code after logging why; DDB_EXIT_INCOMPLETE if cron says to stop.
+ * Only one process of a home may scan at a time.  If the cluster's own manifest needs a missing key, its predecessors
+ * are unknown, and are left out.  Returns 0, or an exit code after logging why; DDB_EXIT_INCOMPLETE if cron says to
+ * stop.
  */
 int key_scan_run(struct archive *a, struct cron *cron, struct key_tally *out);
 

@@ -54,8 +54,8 @@ static void add_merged(struct row_list *out, struct manifest_row row)
 }
 
 /*
- * Nothing needs the steps of a finished job, and there may be thousands to read.  So only a loop over that one job finds
- * them, as does the edit that deletes it.
+ * Nothing needs the steps of a finished job, and there may be thousands to read.  So only a loop over that one job
+ * finds them, as does the edit that deletes it.
  */
 static bool is_finished_step(const struct legacy_query *q, const struct row_list *objects, const char *key)
 {

@@ -20,8 +20,8 @@ enum repo_result legacy_list(struct archive *a, const struct legacy_query *q, st
 /* All rows, for the first commit.  Those that have their heads need their small objects no more. */
 enum repo_result legacy_convert(struct archive *a, struct legacy_heads *heads, struct row_list *out);
 /*
- * The key for a manifest with these converted rows: that of the oldest definition or backup.  With the current key, older
- * recovery kits would lose the backups that they could open.
+ * The key for a manifest with these converted rows: that of the oldest definition or backup.  With the current key,
+ * older recovery kits would lose the backups that they could open.
  */
 enum repo_result legacy_choose_key(struct archive *a, const struct row_list *rows, uint64_t *key_id);
 enum repo_result legacy_is_empty(struct archive *a, bool *is);

@@ -33,7 +33,10 @@ void legacy_objects_add(struct archive *a, const char *whole_name, uint64_t byte
 struct legacy_heads *legacy_heads_new(void);
 void legacy_heads_free(struct legacy_heads *h);
 
-/* Give the rows of small objects their heads.  A row stays without one if its object is gone, damaged, or has another key. */
+/*
+ * Give the rows of small objects their heads.  A row stays without one if its object is gone, damaged, or has another
+ * key.
+ */
 enum repo_result legacy_objects_read_heads(struct archive *a, struct legacy_heads *heads, struct row_list *rows);
 /* Replace *head by that of the row's object.  Of a data object only the beginning is read, which shows no damage. */
 enum repo_result legacy_objects_read_head(const struct archive *a, const struct manifest_row *row, struct buf *head);

@@ -1,6 +1,6 @@
 /*
- * legacy_pruned: the row t/TABLE/pruned/TIME.  In format 1 it tells a pruned object from a lost one, so prune must commit
- * it before it deletes anything of the table.
+ * legacy_pruned: the row t/TABLE/pruned/TIME.  In format 1 it tells a pruned object from a lost one, so prune must
+ * commit it before it deletes anything of the table.
  */
 #ifndef ARCHIVE_LEGACY_LEGACY_PRUNED_H
 #define ARCHIVE_LEGACY_LEGACY_PRUNED_H

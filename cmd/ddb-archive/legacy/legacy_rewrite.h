@@ -1,6 +1,6 @@
 /*
- * legacy_rewrite: encrypts objects of format 1 with the current key.  Their names matter, so they are overwritten.  That
- * brings back an object which another process deletes between the get and the put.
+ * legacy_rewrite: encrypts objects of format 1 with the current key.  Their names matter, so they are overwritten.
+ * That brings back an object which another process deletes between the get and the put.
  * Functions return 0, or an exit code after logging why.
  */
 #ifndef ARCHIVE_LEGACY_LEGACY_REWRITE_H

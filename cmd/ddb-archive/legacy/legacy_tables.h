@@ -23,7 +23,10 @@ void legacy_tables_release(struct legacy_tables *t);
 enum repo_result legacy_tables_list(struct archive *a, struct legacy_tables *t, struct legacy_heads *heads,
                                     uint64_t table, struct row_list *out);
 
-/* Add a row to out for each marker with the table's floor or time that is damaged, or is not the one that its name says. */
+/*
+ * Add a row to out for each marker with the table's floor or time that is damaged, or is not the one that its name
+ * says.
+ */
 enum repo_result legacy_tables_find_damage(struct archive *a, uint64_t table, struct row_list *out);
 
 /* The objects reach/TIME, which have the times of the followed tables.  Only the last counts, and has its head. */

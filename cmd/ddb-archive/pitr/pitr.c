@@ -228,8 +228,8 @@ static int explain_missing(const struct pitr *p, const struct replay *log)
 
 /*
  * Make the plan of a replay, and run it.  That may take several attempts, each of which begins with `reset`.  The first
- * is from an earlier snapshot, if the log may then show more locks.  The last is for a time that turns out to be that of
- * a backup.
+ * is from an earlier snapshot, if the log may then show more locks.  The last is for a time that turns out to be that
+ * of a backup.
  */
 static int run_replay(const struct pitr *p, struct replay *log, void (*reset)(void *arg))
 {

@@ -38,8 +38,8 @@ void pitr_fini(struct pitr *p);
 
 /*
  * Call each once for every item of partition p->group[group] as of `time`, in no order.  A transaction is included
- * completely or not at all.  each returns 0, or an exit code that ends the loop.  Returns DDB_EXIT_WINDOW if the archive
- * lacks rows for that time.  It is the caller who knows that the archive is complete up to then (history.h).
+ * completely or not at all.  each returns 0, or an exit code that ends the loop.  Returns DDB_EXIT_WINDOW if the
+ * archive lacks rows for that time.  It is the caller who knows that the archive is complete up to then (history.h).
  * each runs on any thread, but on one at a time, and must not use a->repo.  Threads may read partitions of p at once.
  */
 int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t time,

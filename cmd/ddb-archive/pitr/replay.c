@@ -40,8 +40,8 @@ static int lacks_next(struct replay *r)
 }
 
 /*
- * The log has a hole after the segments of the plan, and an item is still locked.  Only the missing entries tell whether
- * its transaction has committed.  But a backup has waited for the locks of its time.
+ * The log has a hole after the segments of the plan, and an item is still locked.  Only the missing entries tell
+ * whether its transaction has committed.  But a backup has waited for the locks of its time.
  */
 static int lacks_release(struct replay *r)
 {

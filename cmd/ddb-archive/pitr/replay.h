@@ -31,8 +31,8 @@ struct replay {
 bool replay_has(const struct replay *r, struct bytes key); /* is the key between low and high? */
 
 /*
- * Returns 0, or an exit code after logging why.  If entries are missing, it returns DDB_EXIT_WINDOW without logging, and
- * names the first in r->plan.
+ * Returns 0, or an exit code after logging why.  If entries are missing, it returns DDB_EXIT_WINDOW without logging,
+ * and names the first in r->plan.
  */
 int replay_run(struct replay *r);
 

@@ -2,13 +2,13 @@
  * restore_plan: which rows a restore of one partition to a given time reads.  Restores follow it, prune keeps what it
  * names, verification learns from it what a lost object costs, and recovery whether a copy has all that is needed.
  *
- * A restore reads the newest snapshot as of that time, and then the log from the snapshot's slot on.  A partition that a
- * split has made may have no snapshot that is old enough.  Then the plan begins with a snapshot of its parent, or of an
- * earlier ancestor, and has one step for each log on the way.
+ * A restore reads the newest snapshot as of that time, and then the log from the snapshot's slot on.  A partition that
+ * a split has made may have no snapshot that is old enough.  Then the plan begins with a snapshot of its parent, or of
+ * an earlier ancestor, and has one step for each log on the way.
  *
  * The rows suffice if each log has no hole up to an entry of that time or a later one, or up to a gap that begins no
- * earlier, or up to its end.  Whether the archive is complete up to that time at all is the caller's question: the table's
- * coverage, or a backup, must say so.
+ * earlier, or up to its end.  Whether the archive is complete up to that time at all is the caller's question: the
+ * table's coverage, or a backup, must say so.
  * Does not: do I/O, except for the heads of segments from format 1 (inventory.h).
  */
 #ifndef ARCHIVE_PITR_RESTORE_PLAN_H
@@ -29,8 +29,9 @@ struct restore_plan {
 	/* Set by the caller, who zeroes the rest. */
 	uint64_t group, time;
 	/*
-	 * An item may be locked at `time`, and a restore then reads on to the entry that releases it.  The steps include the
-	 * log up to `until`, as far as it has no hole.  For a backup this is its attribute Finished.  0: the same as time.
+	 * An item may be locked at `time`, and a restore then reads on to the entry that releases it.  The steps
+	 * include the log up to `until`, as far as it has no hole.  For a backup this is its attribute Finished.  0:
+	 * the same as time.
 	 */
 	uint64_t until;
 	uint64_t snapshot_time; /* begin with a snapshot as of this earlier time; 0: the same as time */

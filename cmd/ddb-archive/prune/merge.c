@@ -227,7 +227,9 @@ static bool is_candidate(const struct merge *m, const struct segment *first, con
 	                      (!s[-1].has_head || s[-1].last + 1 == s->first));
 }
 
-/* The candidates end at the next snapshot, where retention may cut the log, and before the segment that writers extend. */
+/*
+ * The candidates end at the next snapshot, where retention may cut the log, and before the segment that writers extend.
+ */
 static struct run find_candidates(const struct merge *m, const struct inventory_group *g, size_t begin)
 {
 	struct run run = { &g->segment[begin], 0 };

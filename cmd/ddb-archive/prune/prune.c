@@ -126,7 +126,10 @@ static int measure(struct pass *r, uint64_t *bytes)
 	return code;
 }
 
-/* Halve the retention period until the archive has at most `most` bytes.  This may advance the present, but expires no backup. */
+/*
+ * Halve the retention period until the archive has at most `most` bytes.  This may advance the present, but expires no
+ * backup.
+ */
 static int shrink(struct pass *r, uint64_t most)
 {
 	uint64_t within = PRUNE_APPLY_DAYS * PRUNE_PLAN_DAY_US / 1000, bytes = 0;

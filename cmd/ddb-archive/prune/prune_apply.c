@@ -118,7 +118,9 @@ static bool loses_rows(const struct prune_plan *plan, const struct inventory_gro
 	return loses;
 }
 
-/* Older rows may go only if this snapshot is intact.  One with a missing part does not count, so the limit is lowered. */
+/*
+ * Older rows may go only if this snapshot is intact.  One with a missing part does not count, so the limit is lowered.
+ */
 static int check_snapshot(const struct prune_plan *plan, const struct inventory_snapshot *s, uint64_t *limit)
 {
 	enum repo_result r = REPO_OK;

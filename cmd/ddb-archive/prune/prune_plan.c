@@ -62,7 +62,8 @@ static int keep_step(struct prune_plan *p, struct restore_plan_step s)
 
 /*
  * Keep what a restore of the partition reads.  until: as in struct restore_plan; UINT64_MAX stands for all later times.
- * A plan ends at a hole in the log.  But in format 1 the missing object may come back, so the log after it stays as well.
+ * A plan ends at a hole in the log.  But in format 1 the missing object may come back, so the log after it stays as
+ * well.
  */
 static int keep_restore(struct prune_plan *p, const struct inventory_group *g, uint64_t time, uint64_t until)
 {

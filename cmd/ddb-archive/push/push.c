@@ -460,7 +460,9 @@ int push_finalize(struct archive *a, struct push *p, uint64_t *time)
 	return stage_and_commit(a, p, stage_final, time);
 }
 
-/* Only the last commit has the definition, so the next process sees if this one was cut off.  A split needs it first. */
+/*
+ * Only the last commit has the definition, so the next process sees if this one was cut off.  A split needs it first.
+ */
 int push_last_writes(struct archive *a, struct push *p)
 {
 	struct pitr archived = { .groups = 0 };

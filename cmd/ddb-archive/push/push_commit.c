@@ -81,8 +81,7 @@ uint64_t push_commit_losses(const struct coverage *row)
  */
 uint64_t push_commit_time(const struct push *p, uint64_t time)
 {
-	bool has_lapsed = time <= p->loaded_time && timestamp_is_ahead(time, p->ahead.wall) &&
-	                  time > push_newest(p);
+	bool has_lapsed = time <= p->loaded_time && timestamp_is_ahead(time, p->ahead.wall) && time > push_newest(p);
 
 	return has_lapsed ? p->confirmed : MAX(time, p->confirmed);
 }

@@ -26,7 +26,8 @@ int push_commit_part(const struct push_part *o);
 int push_commit_gap(const struct push_part *o, uint64_t limit, uint64_t *news);
 
 /*
- * In a folder of format 1 an upload counts at once, and a commit is not atomic.  So these commit what has to come first:
+ * In a folder of format 1 an upload counts at once, and a commit is not atomic.  So these commit what has to come
+ * first:
  * the definition and the ranges of wrong clocks, or a partition's intent.  With a manifest they do nothing.
  */
 int push_commit_first(struct archive *a, struct push *p);

@@ -17,7 +17,8 @@ struct resolve_table {
 struct resolve {
 	struct resolve_table *table; /* borrowed */
 	size_t tables;
-	bool across; /* these are all followed tables.  Otherwise it is one, and the proof serves restores of it alone */
+	/* these are all followed tables.  Otherwise it is one, and the proof serves restores of it alone */
+	bool across;
 
 	/* private */
 	uint64_t wanted;

@@ -1,8 +1,9 @@
 /*
  * s3_http: sends one signed request to an S3 bucket, with retries.
  * A PUT that exceeds a quota is not retried.
- * Any other request is signed anew and retried, with exponential backoff and jitter, if it gets no response, a 5xx, 408, 409 or
- * 429, or a listing that is not XML.  A refusal is final except in three cases, each of which gets one immediate retry:
+ * Any other request is signed anew and retried, with exponential backoff and jitter, if it gets no response, a 5xx,
+ * 408, 409 or 429, or a listing that is not XML.  A refusal is final except in three cases, each of which gets one
+ * immediate retry:
  *   - the response's Date shows that our clock is wrong;
  *   - newer credentials are available (provider.h);
  *   - the response names another region (s3_endpoint.h).

@@ -50,7 +50,9 @@ static int check_commits(struct recover_copy *c, const struct folder_info *info)
 	return r == REPO_OK ? 0 : archive_failed(&c->a, c->a.id, r);
 }
 
-/* Move to the newest commit up to `serial` whose pages are there.  DDB_EXIT_NEGATIVE, without logging: there is none. */
+/*
+ * Move to the newest commit up to `serial` whose pages are there.  DDB_EXIT_NEGATIVE, without logging: there is none.
+ */
 static int go_back(struct recover_copy *c, uint64_t serial, uint64_t *found)
 {
 	struct folder_info info;
@@ -149,8 +151,8 @@ static int find_lack(struct recover_copy *c, const struct inventory *i, uint64_t
 }
 
 /*
- * Lower *time to the latest for which the current commit has all objects of the table.  *older: the next commit that may
- * have a later time; 0 if there is none.
+ * Lower *time to the latest for which the current commit has all objects of the table.  *older: the next commit that
+ * may have a later time; 0 if there is none.
  */
 static int try_commit(struct recover_copy *c, const struct recover_plan_table *s, bool is_base, uint64_t *time,
                       uint64_t *older)

@@ -90,7 +90,9 @@ static struct recover_plan_table table_of(const struct archive *a, struct invent
 	return s;
 }
 
-/* The first version wrote no floor.  And format 1 keeps its last round when recovery is turned off for the last table. */
+/*
+ * The first version wrote no floor.  And format 1 keeps its last round when recovery is turned off for the last table.
+ */
 static void complete_legacy(const struct archive *a, struct recover_plan_table *s)
 {
 	if (s->coverage.floor == 0 && s->coverage.dropped == 0 && s->coverage.ranges == 0)
@@ -259,7 +261,9 @@ static bool is_after_fork(const struct node *x, uint64_t time)
 	       time > x->origin->source->link.end;
 }
 
-/* The node whose folder has the table as of that time: x, or one that it continues.  NULL: none has the table at all. */
+/*
+ * The node whose folder has the table as of that time: x, or one that it continues.  NULL: none has the table at all.
+ */
 static struct node *find_archived(struct node *x, uint64_t time)
 {
 	struct node *found = NULL;
@@ -285,8 +289,8 @@ static bool is_name_taken(const struct sources *all, const struct node *x, uint6
 }
 
 /*
- * head: a table that no later one continues.  is_had: the lost cluster had it, or was meant to get it.  The table counts
- * as dropped when its head was, whichever folder has its items.
+ * head: a table that no later one continues.  is_had: the lost cluster had it, or was meant to get it.  The table
+ * counts as dropped when its head was, whichever folder has its items.
  */
 static void take_table(const struct sources *all, struct node *head, bool is_had)
 {

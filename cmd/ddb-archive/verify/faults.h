@@ -34,8 +34,8 @@ struct faults_search {
 struct faults {
 	struct row_list suspects; /* set by the caller: their keys name objects to read in any case */
 	/*
-	 * The key of a fault is the object's name within the folder, and its `object` is the key of the row.  Its head has
-	 * the sentence Why, and Hidden if the object looks intact in a listing.
+	 * The key of a fault is the object's name within the folder, and its `object` is the key of the row.  Its head
+	 * has the sentence Why, and Hidden if the object looks intact in a listing.
 	 */
 	struct row_list found;
 	struct row_list learned; /* rows from format 1, with the heads, checksums and keys that reading has shown */

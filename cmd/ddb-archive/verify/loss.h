@@ -25,8 +25,8 @@ struct loss {
 };
 
 /*
- * Are the rows readable enough to tell?  In format 1 a definition or the end of a snapshot may be unknown because its key
- * is missing or a read has failed.  That would look like a loss.
+ * Are the rows readable enough to tell?  In format 1 a definition or the end of a snapshot may be unknown because its
+ * key is missing or a read has failed.  That would look like a loss.
  */
 bool loss_is_decidable(const struct loss *l);
 /* Can all partitions be restored to this time?  finished: that attribute of a backup; 0 if it is no backup's time. */

@@ -256,7 +256,10 @@ int verdict_make(struct archive *a, const struct verdict_folder *f, uint64_t tab
 
 /* --- storing ------------------------------------------------------------------------------------------------------ */
 
-/* Earlier versions have recorded damage as a gap and a range of damage.  Nothing judges such times, so that range stays. */
+/*
+ * Earlier versions have recorded damage as a gap and a range of damage.  Nothing judges such times, so that range
+ * stays.
+ */
 static int store_ranges(struct archive *a, const struct finding *f)
 {
 	struct coverage c;
@@ -275,7 +278,9 @@ static int store_ranges(struct archive *a, const struct finding *f)
 	return code;
 }
 
-/* The own folder has the marks of all backups that the cluster lists.  A folder that it has taken over gets them, too. */
+/*
+ * The own folder has the marks of all backups that the cluster lists.  A folder that it has taken over gets them, too.
+ */
 int verdict_store(struct archive *a, const struct verdict_folder *f, const struct verdict *v)
 {
 	int code = v->is_due && !predecessor_is_view(a) ? findings_put(a, f->id, &v->finding) : 0;

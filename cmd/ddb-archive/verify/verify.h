@@ -1,5 +1,6 @@
 /*
- * verify: one check of the archive.  It compares the storage with the manifest, works out what is lost, and records that.
+ * verify: one check of the archive.  It compares the storage with the manifest, works out what is lost, and records
+ * that.
  * The commands verify and mend, the agent's periodic check, and jobs that meet damage differ only in what they read.
  * See DESIGN.
  * Does not: take snapshots (mend.h), or delete a damaged object, which an operator may still restore from a copy.
@@ -30,8 +31,8 @@ struct verify {
 };
 
 /*
- * Check the folder a->id, which may be that of another cluster.  Findings in a folder that is not the cluster's own or a
- * predecessor's are only logged.  Returns 0 whatever it finds, or an exit code after logging why.
+ * Check the folder a->id, which may be that of another cluster.  Findings in a folder that is not the cluster's own or
+ * a predecessor's are only logged.  Returns 0 whatever it finds, or an exit code after logging why.
  */
 int verify_folder(struct archive *a, struct verify *v);
 /* After a restore to this time has failed: read what it needs, and what the present needs.  Returns likewise. */

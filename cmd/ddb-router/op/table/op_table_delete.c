@@ -123,9 +123,9 @@ static void on_table_to_delete(struct api_req *q, enum result result, const stru
 /* --- below format level 11 ---------------------------------------------------------------------------------------- */
 
 /*
- * Here autoadmin cannot keep a plain table as DELETING, and may be of a version that knows nothing of final backups.  So
- * the request itself waits for the jobs that hold the table, and then has the final backup made.  It fails if that takes
- * too long.  Source: the developer guide on point-in-time recovery, for that backup's name.
+ * Here autoadmin cannot keep a plain table as DELETING, and may be of a version that knows nothing of final backups.
+ * So the request itself waits for the jobs that hold the table, and then has the final backup made.  It fails if that
+ * takes too long.  Source: the developer guide on point-in-time recovery, for that backup's name.
  */
 
 #define POLL_MS 50      /* interval for asking whether a backup is complete */
