@@ -23,9 +23,8 @@
 enum coverage_kind {                      /* why times are excluded; these are bits of a mask */
 	             COVERAGE_GAP = 1,    /* the log of these times was never archived */
 	             COVERAGE_DAMAGE = 2, /* an object is missing or damaged; the range is removed if it comes back */
-	             COVERAGE_CLOCK =
-	                     4, /* timestamps were ahead or behind, so a restore would lack writes, or have later ones */
-	             COVERAGE_TORN = 8, /* a gap may have taken a part of a transaction across tables */
+	             COVERAGE_CLOCK = 4,  /* wrong timestamps: a restore would lack writes, or have later ones */
+	             COVERAGE_TORN = 8,   /* a gap may have taken a part of a transaction across tables */
 };
 #define COVERAGE_LOST (COVERAGE_GAP | COVERAGE_DAMAGE) /* the kinds for which there are no items to restore */
 
@@ -37,7 +36,10 @@ struct coverage_range {
 	char why[COVERAGE_WHY_MAX];
 };
 
-/* The archive may have only a part of the transactions with these commit timestamps.  See pitr/DESIGN, Clocks. */
+/*
+ * The archive may have only a part of the transactions with these commit timestamps.  See cmd/ddb-archive/pitr/DESIGN,
+ * Clocks.
+ */
 struct coverage_intent { /* common <= own <= last, and common < last */
 	uint64_t common; /* the transactions up to this time are whole in all followed tables */
 	uint64_t own;    /* and up to this time within this table */

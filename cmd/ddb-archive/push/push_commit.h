@@ -1,6 +1,7 @@
 /*
  * push_commit: enters what pushes have staged into the manifest, and then lets the nodes delete those entries.
- * Source: push/DESIGN, Committing.  Functions that return int return 0, or an exit code after logging why.
+ * Source: cmd/ddb-archive/push/DESIGN, Staging and committing.  Functions that return int return 0, or an exit code
+ * after logging why.
  */
 #ifndef ARCHIVE_PUSH_PUSH_COMMIT_H
 #define ARCHIVE_PUSH_PUSH_COMMIT_H

@@ -1,7 +1,8 @@
 /*
  * resolve: proves that archived transactions are whole, and deletes or shortens their intents (manifest/coverage.h).
- * Source: pitr/DESIGN, Clocks.  It asks the leaders only if there are intents, and has them append nothing.  A leader
- * that does not respond proves nothing, which is no error.  Functions return 0, or an exit code after logging why.
+ * Source: cmd/ddb-archive/pitr/DESIGN, Clocks.  It asks the leaders only if there are intents, and has them append
+ * nothing.  A leader that does not respond proves nothing, which is no error.  Functions return 0, or an exit code
+ * after logging why.
  */
 #ifndef ARCHIVE_PUSH_RESOLVE_H
 #define ARCHIVE_PUSH_RESOLVE_H

@@ -1,5 +1,6 @@
 /*
- * deletion: tables that are DELETING while they wait for ddb-archive (DESIGN, Deletions that wait).
+ * deletion: tables that are DELETING while they wait for ddb-archive (cmd/ddb-autoadmin/tables/DESIGN, Deletions that
+ * wait).
  * This module decides what such a table waits for, and reports why it makes no progress.  jobs.c has the requests of
  * ddb-archive, and tables_delete.c removes the table in the end.
  */
