@@ -59,6 +59,19 @@ column() { # FIELD
 	jq -r ".$1" <<<"$output" | paste -sd,
 }
 
+@test "copy: verify fails for a copy that has no manifest" {
+	new_cluster a "$TEMP/repo"
+	ddb create east --key id
+	ddb put east '{"id":"1"}'
+	ddb backup east
+	ddb down
+	copy_all
+	ddb-archive verify --quick --repo "dir:$TEMP/copy"
+	rm -r "$TEMP"/copy/*/commit
+	run -1 ddb-archive verify --quick --repo "dir:$TEMP/copy"
+	assert_output --partial 'has data objects, but no manifest'
+}
+
 @test "copy: recover restores the newest complete state at one time, says what is missing, and exits with 3" {
 	local newest planned
 	two_states

@@ -13,12 +13,15 @@
 #include "format/predecessor.h"
 #include "os/privilege.h"
 #include "run/cron.h"
+#include "folder/commit.h"
 #include "folder/folder.h"
+#include "folder/upload.h"
 #include "folder/last_commit.h"
 #include "timeline/succession.h"
 #include "timeline/timeline.h"
 #include "verify/verify.h"
 
+#define LISTED_NAMES 1000
 #define STATE "verify-state"
 
 /*
@@ -139,6 +142,30 @@ static bool has_vanished(struct archive *a)
 	return true;
 }
 
+static bool find_upload(void *found, const char *name, uint64_t bytes)
+{
+	(void)bytes;
+	*(bool *)found = upload_parse(strchr(name, '/') + 1, &(uint64_t){ 0 });
+	return !*(bool *)found;
+}
+
+/* Without any commit, a copy has no rows that could be wrong.  Its data objects show that it should have some. */
+static bool lacks_manifest(struct archive *a)
+{
+	char *prefix = mem_fmt("%s/", a->id);
+	struct folder_info info;
+	bool lacks = false;
+
+	if (folder_try_refresh(a) == REPO_OK && folder_info(a, &info) == 0 && info.head.serial == 0)
+		repo_list_first(a->repo, prefix, LISTED_NAMES, find_upload, &lacks);
+	if (lacks)
+		log_err("the folder %s has data objects, but no manifest, so nothing can be restored from it; copy "
+		        "%s" COMMIT_DIR ", too",
+		        a->id, prefix);
+	free(prefix);
+	return lacks;
+}
+
 /* "1/30" */
 static bool read_sample(const char *text, struct faults_share *c)
 {
@@ -199,7 +226,7 @@ int cmd_verify(int argc, char **argv)
 		code = cluster != NULL ? clusters_need_other(&named) : clusters_need_own(&a, &o);
 	if (code == 0) {
 		v.only_reads = !archive_is_configured(&a);
-		v.findings += has_vanished(&a);
+		v.findings += has_vanished(&a) || (v.only_reads && lacks_manifest(&named));
 		state.path = path != NULL ? mem_str(path) : usual_state_path(&named);
 		load_state(&state);
 		code = run_verify(&named, &v, &state, sums);
