@@ -110,7 +110,7 @@ requests() { # METHOD
 }
 
 versions() { # PREFIX: the keys in the first page of versions
-	curl -s "http://127.0.0.1:$(<"$FAKE/port")/test/?versions&prefix=$1" | grep -oP '(?<=<Key>)[^<]*' | xargs
+	curl -s "http://127.0.0.1:$(<"$FAKE/port")/test/?versions&prefix=$1" | { grep -oP '(?<=<Key>)[^<]*' || [ $? -eq 1 ]; } | xargs -r
 }
 
 marked() { # the keys whose newest version is a delete marker
@@ -230,7 +230,7 @@ marked() { # the keys whose newest version is a delete marker
 	fake_is versioned
 	run -0 repo probe
 	assert_output ''
-	assert_empty "$(versions '')"
+	assert_no_output versions ''
 	fake_is object-lock
 	for _ in 1 2 3; do
 		run -0 repo probe

@@ -41,8 +41,13 @@ final_backup_has() { # ITEM...
 	assert_equal "$(ddb scan copy --consistent | sort)" "$(printf '%s\n' "$@")"
 }
 
+status_in_one_line() {
+	ddb status 2>&1 | tr -s ' \n' ' '
+	return "${PIPESTATUS[0]}"
+}
+
 status_says() { # REGEX
-	ddb status 2>&1 | tr -s ' \n' ' ' | grep -E "$1"
+	has_output -E "$1" status_in_one_line
 }
 
 @test "deleting: clients are rejected, the name stays in use, and the table goes after its final backup" {

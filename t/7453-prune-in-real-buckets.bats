@@ -61,7 +61,7 @@ frees_a_full_bucket() {
 @test "full bucket: the same at format level 10" {
 	begin --format-level 10
 	frees_a_full_bucket
-	assert_equal "$(bucket_repo list | grep -c /commit/)" 0
+	refute has_output -F /commit/ bucket_repo list
 }
 
 # bats test_tags=long

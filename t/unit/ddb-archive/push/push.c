@@ -1,39 +1,5 @@
 /* push, snapshot: which time the archive calls complete, over fake leaders whose clocks differ and whose items are locked. */
-#include <sys/param.h>
-
-#include "cmd/ddb-archive/folder/upload.h"
-#include "cmd/ddb-archive/push/capture.h"
-#include "cmd/ddb-archive/push/push_commit.h"
-#include "proto/format_level.h"
-#include "t/unit/ddb-archive/push/leader_fake.h"
-
-/* Both partitions have one entry. */
-static void start_unarchived(struct push *p)
-{
-	bench_open();
-	bench.link = rpc_open(bench_dir, &bench.cluster);
-	earlier_version = busy = down = false;
-	for (size_t i = 0; i < 2; i++) {
-		fake[i] = (struct leader_fake){ .wall = NOW };
-		append(&fake[i], 0);
-	}
-	*p = (struct push){ .restorable_time = 0 };
-	CHECK_INT(push_begin(&bench, "t", p), 0);
-}
-
-static void start(struct push *p)
-{
-	start_unarchived(p);
-	CHECK_INT(push_run(&bench, p), 0);
-	fake[0].wall = fake[1].wall = NOW + 1000;
-}
-
-static void stop(struct push *p)
-{
-	push_end(p);
-	rpc_close(bench.link);
-	bench_close();
-}
+#include "t/unit/ddb-archive/push/push_bench.h"
 
 TEST(an_idle_table_is_complete_until_now_without_an_entry)
 {
@@ -168,25 +134,6 @@ TEST(nodes_of_an_earlier_version_are_taken_at_their_word)
 	stop(&p);
 }
 
-/* From the first snapshot of partition 7 on, each slot that was chosen before `end` is in a segment. */
-static void check_unbroken(uint64_t end)
-{
-	struct archive a = process_begin(bench.cluster.level);
-	struct rows snapshots = rows_begin(&a, CHAIN_DIR "snap/", (uint64_t)TABLE, UINT64_C(7));
-	struct rows r = rows_begin(&a, CHAIN_DIR "log/", (uint64_t)TABLE, UINT64_C(7));
-	uint64_t next = 0;
-
-	CHECK(rows_next(&snapshots) && archive_match(rows_rest(&snapshots), "#/end", &next));
-	while (rows_next(&r) && rows_load_head(&r) == REPO_OK) {
-		CHECK(attr_number(r.row.head, "First") <= next);
-		CHECK(!chain_is_gap(r.row.head));
-		next = MAX(next, attr_number(r.row.head, "Last") + 1);
-	}
-	CHECK(next >= end);
-	CHECK(rows_end(&snapshots) == 0 && rows_end(&r) == 0);
-	process_end(&a);
-}
-
 TEST(a_first_push_that_is_overtaken_continues_the_other_one)
 {
 	struct push fast, slow = { .restorable_time = 0 };
@@ -271,19 +218,6 @@ TEST(a_snapshot_goes_on_where_a_scan_has_paused)
 	stop(&p);
 }
 
-/* The leaders forget their promises, as after a failover or a large step back. */
-static void set_clocks(uint64_t wall)
-{
-	fake[0].wall = fake[1].wall = wall;
-	fake[0].promised = fake[1].promised = 0;
-}
-
-static void push_at(struct push *p, uint64_t wall)
-{
-	set_clocks(wall);
-	CHECK_INT(push_run(&bench, p), 0);
-}
-
 static void begin_anew(struct push *p)
 {
 	push_end(p);
@@ -310,11 +244,6 @@ TEST(the_log_after_the_snapshot_of_another_process_is_no_gap)
 	CHECK_INT(slow.chain[0].snapshot, other.chain[0].snapshot);
 	push_end(&other);
 	stop(&slow);
-}
-
-static uint64_t announced(void)
-{
-	return row_of_table()->time;
 }
 
 static bool is_refused(uint64_t time)
@@ -486,28 +415,6 @@ TEST(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
 	stop(&p);
 }
 
-static size_t count_gaps(void)
-{
-	const struct coverage *row = row_of_table();
-	size_t n = 0;
-
-	for (size_t i = 0; i < row->ranges; i++)
-		n += row->range[i].kind == COVERAGE_GAP;
-	return n;
-}
-
-/* Another process pushes the table.  The bench's manifest does not learn of that. */
-static void push_elsewhere(bool snapshot)
-{
-	struct archive other = process_begin(bench.cluster.level);
-	struct push p = { .snapshot = snapshot };
-
-	CHECK_INT(push_begin(&other, "t", &p), 0);
-	CHECK_INT(push_run(&other, &p), 0);
-	push_end(&p);
-	process_end(&other);
-}
-
 TEST(a_push_that_has_stood_still_records_no_gap_where_others_have_archived)
 {
 	struct push p;
@@ -652,210 +559,6 @@ TEST(a_new_process_notices_the_reset_of_an_idle_table)
 	}
 }
 
-/* --- only with a manifest --- */
-
-static uint64_t commits(void)
-{
-	struct folder_info folder;
-
-	CHECK(folder_refresh(&bench) == 0 && folder_info(&bench, &folder) == 0);
-	return folder.newest;
-}
-
-TEST(the_nodes_release_only_what_is_committed)
-{
-	struct push p;
-
-	start_unarchived(&p);
-	busy = true;
-	CHECK_INT(push_stage(&bench, &p), 0);
-	CHECK(p.chain[0].next > 2 && fake[0].released == 0 && row_of_table()->floor == 0);
-	busy = false;
-	CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
-	CHECK_INT(fake[0].released, p.chain[0].next);
-	append(&fake[0], 0);
-	CHECK_INT(push_stage(&bench, &p), 0);
-	CHECK(fake[0].released < p.chain[0].next);
-	stop(&p);
-}
-
-TEST(a_long_push_commits_and_releases_as_it_goes)
-{
-	struct push p;
-
-	start(&p);
-	for (int i = 0; i < 10; i++) {
-		append(&fake[0], 0);
-		CHECK_INT(push_stage(&bench, &p), 0);
-	}
-	CHECK(fake[0].released > 2 && announced() < NOW + 1000);
-	check_unbroken(fake[0].released);
-	stop(&p);
-}
-
-static int enter_record(struct archive *a, void *time)
-{
-	struct coverage row;
-
-	CHECK(tables_get(a, TABLE, &row) == 0 && row.time >= *(uint64_t *)time && *(uint64_t *)time > 0);
-	coverage_fini(&row);
-	return rows_put_head(a, ITEM_EMPTY, "state/record");
-}
-
-TEST(the_first_backup_of_a_table_takes_one_commit_with_its_record_and_no_object_for_its_no_ops)
-{
-	uint64_t time, before;
-	struct push p;
-
-	start_unarchived(&p);
-	push_end(&p);
-	CHECK_INT(folder_commit(&bench, NULL, NULL), 0);
-	before = commits();
-	fake[0].wall = fake[1].wall = NOW + 1000;
-	p = (struct push){ .edit = enter_record, .arg = &time };
-	CHECK_INT(capture_table_with(&bench, "t", TABLE, &p, &time), 0);
-	CHECK_INT(commits(), before + 1);
-	CHECK_STR(keys_of(FORMAT_LEVEL_MANIFEST, "state/r"), "ecord");
-	check_unbroken(3);
-	CHECK(in_folder("test -e t") != 0);
-	stop(&p);
-}
-
-TEST(segments_may_overlap_those_of_a_faster_process)
-{
-	for (int further = 0; further < 2; further++) {
-		struct push p;
-
-		start(&p);
-		append(&fake[0], 0);
-		if (!further)
-			push_elsewhere(false);
-		append(&fake[0], 0);
-		CHECK_INT(push_stage(&bench, &p), 0);
-		for (int i = 0; i < 2 * further; i++) {
-			append(&fake[0], 0);
-			push_elsewhere(false);
-		}
-		CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
-		check_unbroken(fake[0].chosen + 1);
-		append(&fake[0], 0);
-		push_at(&p, NOW + 2000);
-		check_unbroken(fake[0].chosen + 1);
-		stop(&p);
-	}
-}
-
-static int remove_table(struct archive *a, void *arg)
-{
-	(void)arg;
-	CHECK_INT(rows_delete_all(a, "t/"), 0);
-	return tables_delete(a, TABLE);
-}
-
-static int sweep(struct archive *a, void *serial)
-{
-	folder_set_swept(a, *(uint64_t *)serial);
-	return 0;
-}
-
-TEST(a_first_push_enters_the_definition_again_if_prune_has_removed_it)
-{
-	struct push p;
-
-	start_unarchived(&p);
-	CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
-	CHECK_INT(push_stage(&bench, &p), 0);
-	CHECK_INT(folder_commit(&bench, remove_table, NULL), 0);
-	CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
-	CHECK_STR(keys_of(FORMAT_LEVEL_MANIFEST, "t/0000000000000005/def/"), "0000000000000001");
-	stop(&p);
-}
-
-TEST(nothing_is_entered_that_does_not_continue_the_manifest)
-{
-	enum { OLDER_COPY, REMOVED, SWEPT, CASES };
-
-	for (int how = 0; how < CASES; how++)
-		for (int idle = 0; idle < 2 - (how == SWEPT); idle++) {
-			uint64_t time, released, next_commit;
-			struct push p;
-
-			start(&p);
-			CHECK_INT(in_folder("cp -r commit older"), 0);
-			append(&fake[0], 0);
-			push_at(&p, NOW + 2000);
-			if (!idle)
-				append(&fake[0], 0);
-			set_clocks(NOW + 3000);
-			CHECK_INT(push_stage(&bench, &p), 0);
-			next_commit = commits() + 1;
-			if (how == OLDER_COPY)
-				CHECK(in_folder("rm -r commit && mv older commit") == 0 && folder_refresh(&bench) == 0);
-			else
-				CHECK_INT(folder_commit(&bench, how == REMOVED ? remove_table : sweep, &next_commit), 0);
-			time = announced();
-			released = fake[0].released;
-			CHECK_INT(push_commit(&bench, &p, NULL, NULL), CHAIN_OUTDATED);
-			CHECK(announced() == time && fake[0].released == released);
-			push_at(&p, NOW + 4000);
-			CHECK(announced() == NOW + 4000 && row_of_table()->floor > 0 && count_gaps() == 0);
-			CHECK_STR(keys_of(FORMAT_LEVEL_MANIFEST, "t/0000000000000005/def/"), "0000000000000001");
-			check_unbroken(fake[0].chosen + 1);
-			stop(&p);
-		}
-}
-
-TEST(no_time_is_entered_over_the_gap_of_another_process)
-{
-	struct push p, other = { .log_only = true };
-
-	start(&p);
-	append(&fake[0], 0);
-	CHECK_INT(push_stage(&bench, &p), 0);
-	append(&fake[0], 0);
-	fake[0].trimmed = fake[0].chosen;
-	CHECK(push_begin(&bench, "t", &other) == 0 && push_run(&bench, &other) == 0);
-	CHECK_INT(push_commit(&bench, &p, NULL, NULL), CHAIN_OUTDATED);
-	CHECK(coverage_range_at(row_of_table(), COVERAGE_GAP, NOW + HOUR) != NULL);
-	push_end(&other);
-	stop(&p);
-}
-
-TEST(a_gap_that_another_process_has_closed_is_not_opened_again)
-{
-	struct push p;
-
-	start(&p);
-	append(&fake[0], 0);
-	fake[0].trimmed = fake[0].chosen;
-	p.log_only = true;
-	push_at(&p, NOW + 2000);
-	set_clocks(NOW + 3000);
-	push_elsewhere(false);
-	CHECK_INT(folder_refresh(&bench), 0);
-	CHECK_INT(push_commit_gap(&(struct push_part){ &bench, &p, p.location.part, p.chain, .lock = NULL }, UINT64_MAX, &(uint64_t){ 0 }), CHAIN_OUTDATED);
-	p.log_only = false;
-	push_at(&p, NOW + 4000);
-	CHECK(count_gaps() == 1 && row_of_table()->range->to < NOW + 4000);
-	stop(&p);
-}
-
-TEST(of_two_first_pushes_the_later_commit_continues_the_earlier_one)
-{
-	struct push p;
-
-	start_unarchived(&p);
-	CHECK_INT(push_stage(&bench, &p), 0);
-	append(&fake[0], 0);
-	push_elsewhere(false);
-	CHECK_INT(push_commit(&bench, &p, NULL, NULL), CHAIN_OUTDATED);
-	append(&fake[0], 0);
-	push_at(&p, NOW + 2000);
-	CHECK_INT(p.chain[0].snapshot, 3);
-	check_unbroken(4);
-	stop(&p);
-}
-
 #define IN_BOTH_FORMATS \
 	X(an_idle_table_is_complete_until_now_without_an_entry) \
 	X(a_backup_is_as_late_as_the_latest_write_of_any_partition) \
@@ -888,13 +591,4 @@ TEST(of_two_first_pushes_the_later_commit_continues_the_earlier_one)
 
 CHECK_MAIN(IN_BOTH_FORMATS
 	bench.cluster.level = FORMAT_LEVEL_MANIFEST;
-	IN_BOTH_FORMATS
-	X(the_nodes_release_only_what_is_committed)
-	X(a_long_push_commits_and_releases_as_it_goes)
-	X(the_first_backup_of_a_table_takes_one_commit_with_its_record_and_no_object_for_its_no_ops)
-	X(segments_may_overlap_those_of_a_faster_process)
-	X(a_first_push_enters_the_definition_again_if_prune_has_removed_it)
-	X(nothing_is_entered_that_does_not_continue_the_manifest)
-	X(no_time_is_entered_over_the_gap_of_another_process)
-	X(a_gap_that_another_process_has_closed_is_not_opened_again)
-	X(of_two_first_pushes_the_later_commit_continues_the_earlier_one))
+	IN_BOTH_FORMATS)
