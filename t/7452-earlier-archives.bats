@@ -180,7 +180,7 @@ keep_writing() {
 			echo $n >>"$TEMP/acknowledged"
 			break
 		done
-		sleep 0.2
+		sleep "0.$((RANDOM % 4))" # paces the load, so that writes meet all moments of a round
 	done
 }
 

@@ -10,9 +10,9 @@
 
 #define TRAILER_BYTES (HEARTBEAT_BYTES + 8)
 /*
- * So many consecutive commits show that the storage lists in order.  If a storage lists by a hash, nine names begin like
- * that, and without the newest, in one of 362,880 archives.  With four it would be one of 120, and no writer of that
- * archive would ever find the newest commit.
+ * So many consecutive commits show that the storage lists in order.  If a storage lists by a hash, nine names begin
+ * like that, and without the newest, in one of 362,880 archives.  With four it would be one of 120, and no writer of
+ * that archive would ever find the newest commit.
  */
 #define IN_A_ROW 8
 

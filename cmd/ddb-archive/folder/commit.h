@@ -25,8 +25,8 @@ bool commit_parse(const char *name, uint64_t *serial);       /* name: within the
 enum repo_result commit_list(const struct archive *a, bool all, struct commit_listing *out);
 
 /*
- * The newest commit that is not encrypted; *serial is 0 if there is none.  When an archive gets its first key, prune keeps
- * that commit, so that a copy of the cluster or a kit without the key still finds the earlier backups.
+ * The newest commit that is not encrypted; *serial is 0 if there is none.  When an archive gets its first key, prune
+ * keeps that commit, so that a copy of the cluster or a kit without the key still finds the earlier backups.
  */
 enum repo_result commit_last_plain(const struct archive *a, uint64_t *serial);
 

@@ -29,7 +29,9 @@ struct folder_info {
 };
 
 int folder_info(struct archive *a, struct folder_info *out); /* within an edit, of the manifest that it changes */
-/* Move to the newest commit that is intact.  This takes one request, and another if this home has not made that commit. */
+/*
+ * Move to the newest commit that is intact.  This takes one request, and another if this home has not made that commit.
+ */
 int folder_refresh(struct archive *a);
 enum repo_result folder_try_refresh(struct archive *a); /* the same; only repo_why tells of a failure */
 /* The same, but without a request if the commit with this heartbeat is at hand.  It must be the cluster's last. */

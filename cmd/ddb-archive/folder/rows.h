@@ -52,8 +52,8 @@ enum repo_result rows_load_head(struct rows *r);
 int rows_end(struct rows *r); /* returns r->code */
 
 /*
- * Replace *head by that of the row with this key; head may be NULL.  Returns DDB_EXIT_NEGATIVE, without logging, if there
- * is no such row, and DDB_EXIT_IO if it cannot be read because of damage.
+ * Replace *head by that of the row with this key; head may be NULL.  Returns DDB_EXIT_NEGATIVE, without logging, if
+ * there is no such row, and DDB_EXIT_IO if it cannot be read because of damage.
  */
 int rows_get(struct archive *a, struct buf *head, const char *fmt, ...) ROWS_FORMAT(3);
 

@@ -150,8 +150,8 @@ static int keep_last_plain(struct sweep *s)
 /* --- what the listing says ---------------------------------------------------------------------------------------- */
 
 /*
- * A data object of format 1 counts as an upload before the first commit, because a writer that has missed the conversion
- * may still enter it.  Its small objects have become heads, so nothing will ever name them.
+ * A data object of format 1 counts as an upload before the first commit, because a writer that has missed the
+ * conversion may still enter it.  Its small objects have become heads, so nothing will ever name them.
  */
 static bool sort_object(void *arg, const char *whole_name, uint64_t bytes)
 {
@@ -249,8 +249,8 @@ static bool keep_pages(struct sweep *s, uint64_t serial)
 
 /*
  * A page is written for one commit, and a commit that has dropped it is followed by none that has it.  So the commits
- * that stay need only the pages of the oldest, and those written since.  The current one is read as well, because it may
- * have been made from an earlier commit than its predecessor, if that was damaged.
+ * that stay need only the pages of the oldest, and those written since.  The current one is read as well, because it
+ * may have been made from an earlier commit than its predecessor, if that was damaged.
  */
 static void choose_commits(struct sweep *s)
 {
@@ -281,7 +281,9 @@ static int forget_expired(struct archive *a, const struct sweep *s)
 	return rows_end(&r);
 }
 
-/* `swept` rises to a mark that was set more than a day ago, so it passes an upload one or two days after its beginning. */
+/*
+ * `swept` rises to a mark that was set more than a day ago, so it passes an upload one or two days after its beginning.
+ */
 static int record_sweep(struct archive *a, void *arg)
 {
 	const struct sweep *s = arg;

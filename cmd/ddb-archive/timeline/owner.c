@@ -129,7 +129,9 @@ static enum repo_result check(struct archive *a, struct claim_row *row)
 	struct heartbeat newest;
 	enum repo_result r = folder_heartbeat(a, &newest);
 
-	/* In format 1 the heartbeat is encrypted.  The key may be a rival's, or one that has not reached this host yet. */
+	/*
+	 * In format 1 the heartbeat is encrypted.  The key may be a rival's, or one that has not reached this host yet.
+	 */
 	if (r == REPO_NO_KEY && read_row(a, row) == REPO_OK && !claim_has_reached(&row->claim, newest.serial))
 		return fork_timeline(a, &newest);
 	if (r == REPO_OK)

@@ -98,8 +98,8 @@ struct verdict {
 };
 
 /*
- * A storage that is full takes no heartbeat, and only an erasure can change that.  It takes none from a rival either, so
- * it is enough that the newest one is this cluster's.
+ * A storage that is full takes no heartbeat, and only an erasure can change that.  It takes none from a rival either,
+ * so it is enough that the newest one is this cluster's.
  */
 static int beat_unless_full(struct archive *a)
 {
