@@ -350,6 +350,8 @@ static bool continues(const struct chain *c, const struct chain *now)
 		return false;
 	if (now->snapshot > c->stored.snapshot && chain_awaits_snapshot(c))
 		return false; /* another process has taken it */
+	if (now->snapshot == c->snapshot && now->snapshot_time > c->snapshot_time)
+		return false; /* its snapshot at that slot stays, and does not serve the times that ours would */
 	if (now->next == c->next && now->time > 0 && c->time > 0 && now->time != c->time)
 		return false; /* another entry in the same slot; the next loading compares it with the leader's */
 	return now->whole == c->whole || (now->whole == c->stored.whole && now->next == c->stored.next);

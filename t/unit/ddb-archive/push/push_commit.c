@@ -118,6 +118,24 @@ TEST(a_first_push_enters_the_definition_again_if_prune_has_removed_it)
 	stop(&p);
 }
 
+TEST(the_floor_is_not_that_of_a_snapshot_which_another_has_displaced)
+{
+	struct push slow, fast = { .restorable_time = 0 };
+
+	start_unarchived(&slow);
+	CHECK_INT(push_stage(&bench, &slow), 0);
+	set_clocks(NOW + 5000);
+	CHECK_INT(push_begin(&bench, "t", &fast), 0);
+	CHECK_INT(push_stage(&bench, &fast), 0);
+	fast.confirmed = 0; /* as after the failure of a partition */
+	CHECK_INT(push_commit(&bench, &fast, NULL, NULL), 0);
+	CHECK_INT(push_commit(&bench, &slow, NULL, NULL), CHAIN_OUTDATED);
+	CHECK_INT(push_run(&bench, &slow), 0);
+	CHECK_INT(row_of_table()->floor, push_earliest(&fast));
+	push_end(&fast);
+	stop(&slow);
+}
+
 TEST(nothing_is_entered_that_does_not_continue_the_manifest)
 {
 	enum { OLDER_COPY, REMOVED, SWEPT, CASES };
@@ -209,6 +227,7 @@ CHECK_MAIN(bench.cluster.level = FORMAT_LEVEL_MANIFEST;
 	X(the_first_backup_of_a_table_takes_one_commit_with_its_record_and_no_object_for_its_no_ops)
 	X(segments_may_overlap_those_of_a_faster_process)
 	X(a_first_push_enters_the_definition_again_if_prune_has_removed_it)
+	X(the_floor_is_not_that_of_a_snapshot_which_another_has_displaced)
 	X(nothing_is_entered_that_does_not_continue_the_manifest)
 	X(no_time_is_entered_over_the_gap_of_another_process)
 	X(a_gap_that_another_process_has_closed_is_not_opened_again)
