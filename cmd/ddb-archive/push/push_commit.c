@@ -94,6 +94,8 @@ static void enter_time(struct archive *a, const struct push *p, struct coverage 
 
 	if (gap != NULL && earliest <= gap->from && is_legacy(a))
 		return;
+	if (row->floor == 0 && row->dropped > 0) /* it has expired, and only the rows for its backups are left */
+		return;
 	row->time = push_commit_time(p, row->time);
 	if (row->time == p->confirmed)
 		row->slots = push_slots(p);

@@ -136,6 +136,18 @@ TEST(the_floor_is_not_that_of_a_snapshot_which_another_has_displaced)
 	stop(&slow);
 }
 
+TEST(a_process_that_has_stood_still_gives_an_expired_table_no_times)
+{
+	struct push slow;
+
+	start(&slow);
+	CHECK_INT(push_stage(&bench, &slow), 0);
+	put_coverage((struct coverage){ .dropped = NOW + 2000 });
+	CHECK_INT(push_commit(&bench, &slow, NULL, NULL), 0);
+	CHECK(row_of_table()->floor == 0 && row_of_table()->time == 0);
+	stop(&slow);
+}
+
 TEST(nothing_is_entered_that_does_not_continue_the_manifest)
 {
 	enum { OLDER_COPY, REMOVED, SWEPT, CASES };
@@ -228,6 +240,7 @@ CHECK_MAIN(bench.cluster.level = FORMAT_LEVEL_MANIFEST;
 	X(segments_may_overlap_those_of_a_faster_process)
 	X(a_first_push_enters_the_definition_again_if_prune_has_removed_it)
 	X(the_floor_is_not_that_of_a_snapshot_which_another_has_displaced)
+	X(a_process_that_has_stood_still_gives_an_expired_table_no_times)
 	X(nothing_is_entered_that_does_not_continue_the_manifest)
 	X(no_time_is_entered_over_the_gap_of_another_process)
 	X(a_gap_that_another_process_has_closed_is_not_opened_again)
