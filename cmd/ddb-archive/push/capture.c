@@ -60,8 +60,10 @@ static int stage_snapshots(struct archive *a, const char *table, struct push *p,
 			progress_set_waiting(false);
 		}
 		code = push_reload(a, p);
-		if (code == 0)
-			code = is_free && push_earliest(p) == UINT64_MAX ? take_snapshots(a, p) : push_stage(a, p);
+		if (code == 0 && !(is_free && push_earliest(p) == UINT64_MAX))
+			code = push_stage(a, p); /* only this shows that a child has inherited a gap */
+		if (code == 0 && is_free && push_earliest(p) == UINT64_MAX)
+			code = take_snapshots(a, p);
 	}
 	return code;
 }
