@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "format/backup.h"
 #include "format/predecessor.h"
+#include "timeline/claim.h"
 #include "timeline/guard.h"
 #include "folder/folder.h"
 
