@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "folder/commit.h"
 #include "folder/last_commit.h"
-#include "folder/upload.h"
+#include "folder/folder_listing.h"
 #include "format/health_pipe.h"
 #include "legacy/legacy_heartbeat.h"
 #include "repo/encrypt.h"
@@ -382,12 +382,9 @@ struct own_search {
 static bool find_own_name(void *arg, const char *name, uint64_t bytes)
 {
 	const struct own_search *s = arg;
-	uint64_t serial;
 
 	(void)bytes;
-	name += s->skip;
-	*s->found = commit_parse(name, &serial) || upload_parse(name, &serial) ||
-	            legacy_objects_kind(name) != LEGACY_FOREIGN;
+	*s->found = folder_listing_is_own(name + s->skip);
 	return !*s->found;
 }
 

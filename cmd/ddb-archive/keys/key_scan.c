@@ -9,12 +9,11 @@
 #include "data/attr.h"
 #include "folder/commit.h"
 #include "folder/folder.h"
+#include "folder/folder_listing.h"
 #include "folder/rows.h"
-#include "folder/upload.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 #include "legacy/legacy_heartbeat.h"
-#include "legacy/legacy_objects.h"
 #include "prune/sweep.h"
 
 #define CACHE_BYTES_MAX (OBJECT_DATA_BYTES_MAX / 8 * 7) /* further objects are read at each scan */
@@ -129,40 +128,36 @@ static int add_rows(struct scan *s)
 }
 
 /* The mark of a conversion stays for ever, but says all by its name, so it keeps no key in use. */
-static bool is_counted(const char *name)
+static bool is_conversion_mark(const char *name)
 {
 	uint64_t serial;
 
-	if (archive_match(name, "owner/#", &serial))
-		return serial != LEGACY_HEARTBEAT_CONVERTED;
-	return upload_parse(name, &serial) || legacy_objects_kind(name) != LEGACY_FOREIGN;
+	return archive_match(name, "owner/#", &serial) && serial == LEGACY_HEARTBEAT_CONVERTED;
 }
 
-static bool add_listed(void *arg, const char *whole_name, uint64_t bytes)
+static void add_listed(struct scan *s, struct manifest_row listed)
 {
-	struct scan *s = arg;
-	const char *name = whole_name + strlen(s->a->id) + 1;
-	struct manifest_row listed = { whole_name, .object = name, .bytes = bytes, .sum = repo_last_tag(s->a->repo) },
-			    known;
+	char *whole_name = mem_fmt("%s/%s", s->a->id, listed.object);
+	struct manifest_row known;
 
-	if (bytes == 0 || !row_list_is_key(bytes_str(whole_name)))
-		return true;
-	if (row_list_find(&s->known, name, &known))
+	listed.key = whole_name;
+	if (row_list_find(&s->known, listed.object, &known))
 		add_bytes(s, known.key_id, known.bytes);
-	else if (commit_parse(name, &(uint64_t){ 0 }))
+	else if (commit_parse(listed.object, &(uint64_t){ 0 }))
 		row_list_put(&s->commits, &listed);
-	else if (is_counted(name))
-		add_bytes(s, read_key(s, listed), bytes);
+	else if (!is_conversion_mark(listed.object) && row_list_is_key(bytes_str(whole_name)))
+		add_bytes(s, read_key(s, listed), listed.bytes);
+	free(whole_name);
 	cron_progress(s->cron, "key: %" PRIu64 " objects are counted", ++s->objects);
 	if (s->code == 0 && cron_must_stop(s->cron))
 		s->code = DDB_EXIT_INCOMPLETE;
-	return s->code == 0;
 }
 
 /* *has_rows is false if the key of the manifest is missing.  All objects are then read. */
 static int scan_folder(struct scan *s, struct archive *a, bool *has_rows)
 {
 	enum repo_result r = folder_try_refresh(a);
+	struct folder_listing l = { .bytes = 0 };
 	struct folder_info info;
 	int code = r == REPO_OK || r == REPO_NO_KEY ? 0 : archive_failed(a, a->id, r);
 
@@ -171,9 +166,13 @@ static int scan_folder(struct scan *s, struct archive *a, bool *has_rows)
 	if (*has_rows && (code = folder_info(a, &info)) == 0 && !info.is_legacy)
 		code = add_rows(s);
 	if (code == 0)
-		code = archive_list(a, add_listed, s, "%s/", a->id);
+		code = folder_listing_read(a, "", &l);
+	for (size_t i = 0; i < l.objects.n && code == 0 && s->code == 0; i++)
+		if (row_list_at(&l.objects, i).bytes > 0)
+			add_listed(s, row_list_at(&l.objects, i));
 	if (code == 0 && s->code == 0 && s->commits.n > 0)
 		add_commits(s, 0, s->commits.n);
+	folder_listing_fini(&l);
 	row_list_fini(&s->known);
 	row_list_fini(&s->commits);
 	return code != 0 ? code : s->code;

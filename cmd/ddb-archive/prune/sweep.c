@@ -10,6 +10,7 @@
 #include "folder/commit.h"
 #include "folder/folder.h"
 #include "folder/last_commit.h"
+#include "folder/folder_listing.h"
 #include "folder/rows.h"
 #include "folder/upload.h"
 #include "legacy/legacy_heartbeat.h"
@@ -17,7 +18,6 @@
 #include "repo/encrypt.h"
 
 #define STATE_KEY "state/sweep"
-#define LIST_PAGE 1000
 
 #define HOUR_US UINT64_C(3600000000)
 #define GRACE_US (HOUR_US * 11 / 12) /* less than an hour, so that the agent's next run is late enough */
@@ -153,17 +153,15 @@ static int keep_last_plain(struct sweep *s)
  * A data object of format 1 counts as an upload before the first commit, because a writer that has missed the
  * conversion may still enter it.  Its small objects have become heads, so nothing will ever name them.
  */
-static bool sort_object(void *arg, const char *whole_name, uint64_t bytes)
+static void sort_object(struct sweep *s, const char *name, uint64_t bytes)
 {
-	struct sweep *s = arg;
-	const char *name = whole_name + strlen(s->a->id) + 1;
 	enum legacy_kind kind = legacy_objects_kind(name);
 	uint64_t serial = 0;
 	bool is_upload = upload_parse(name, &serial) || kind == LEGACY_DATA || kind == LEGACY_MERGED_SEGMENT;
 
 	s->has_legacy |= kind != LEGACY_FOREIGN;
 	if (row_list_find(&s->kept, name, NULL) || row_list_find(&s->expired, name, NULL))
-		return true;
+		return;
 	if (archive_match(name, "owner/#", &serial) && serial == LEGACY_HEARTBEAT_CONVERTED)
 		s->is_marked = true;
 	else if (commit_parse(name, &serial))
@@ -172,20 +170,22 @@ static bool sort_object(void *arg, const char *whole_name, uint64_t bytes)
 		add_name(&s->pages, name, bytes);
 	else if (is_upload && serial >= s->info.head.swept)
 		s->has_young = true;
-	else if (is_upload || kind != LEGACY_FOREIGN)
+	else
 		add_name(&s->garbage, name, bytes);
-	return true;
 }
 
 static int list_folder(struct sweep *s)
 {
-	char *prefix = mem_fmt("%s/", s->a->id);
-	enum repo_result r = repo_list_first(s->a->repo, prefix, LIST_PAGE, sort_object, s);
+	struct folder_listing l = { .bytes = 0 };
+	enum repo_result r = REPO_OK;
+	int code = folder_listing_read(s->a, "", &l);
 
-	free(prefix);
-	if (r == REPO_OK && s->has_legacy && !s->is_marked && s->mode != SWEEP_FULL)
+	for (size_t i = 0; i < l.objects.n; i++)
+		sort_object(s, row_list_at(&l.objects, i).key, row_list_at(&l.objects, i).bytes);
+	folder_listing_fini(&l);
+	if (code == 0 && s->has_legacy && !s->is_marked && s->mode != SWEEP_FULL)
 		r = legacy_heartbeat_mark_converted(s->a);
-	return r == REPO_OK ? 0 : archive_failed(s->a, s->a->id, r);
+	return r == REPO_OK ? code : archive_failed(s->a, s->a->id, r);
 }
 
 /* --- commits and pages -------------------------------------------------------------------------------------------- */

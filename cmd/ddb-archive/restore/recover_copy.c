@@ -18,18 +18,20 @@
 
 /* --- the listing, and the commit to begin with -------------------------------------------------------------------- */
 
-static bool add_listed(void *arg, const char *whole_name, uint64_t bytes)
+static int list_folder(struct recover_copy *c)
 {
-	struct recover_copy *c = arg;
-	const char *name = whole_name + strlen(c->a.id) + 1;
-	uint64_t serial = 0, n[ARCHIVE_MATCH_MAX];
+	int code = folder_listing_read(&c->a, "", &c->listed);
 
-	if (upload_parse(name, &serial) || legacy_objects_kind(name) != LEGACY_FOREIGN)
-		row_list_put(&c->objects, &(struct manifest_row){ .key = name, .object = name, .bytes = bytes });
-	if (archive_match(name, "access/#-#-#", n))
-		c->access = MAX(c->access, n[0]);
-	c->later = MAX(c->later, serial);
-	return true;
+	for (size_t i = 0; i < c->listed.objects.n; i++) {
+		const char *name = row_list_at(&c->listed.objects, i).key;
+		uint64_t serial, n[ARCHIVE_MATCH_MAX];
+
+		if (upload_parse(name, &serial))
+			c->later = MAX(c->later, serial);
+		if (archive_match(name, "access/#-#-#", n))
+			c->access = MAX(c->access, n[0]);
+	}
+	return code;
 }
 
 /*
@@ -64,7 +66,7 @@ static int go_back(struct recover_copy *c, uint64_t serial, uint64_t *found)
 			return code;
 		*found = info.head.serial;
 		serial = *found - 1;
-	} while (!folder_has_pages(&c->a, &c->objects));
+	} while (!folder_has_pages(&c->a, &c->listed.objects));
 	return 0;
 }
 
@@ -77,9 +79,9 @@ int recover_copy_open(struct recover_copy *c, const struct archive *a)
 	*c = (struct recover_copy){ .a = *a };
 	code = folder_info(&c->a, &info);
 	c->is_legacy = info.is_legacy;
-	if (code == 0 && (code = archive_list(a, add_listed, c, "%s/", a->id)) == 0)
+	if (code == 0 && (code = list_folder(c)) == 0)
 		code = check_commits(c, &info);
-	if (code != 0 || c->is_legacy || folder_has_pages(&c->a, &c->objects))
+	if (code != 0 || c->is_legacy || folder_has_pages(&c->a, &c->listed.objects))
 		return code;
 	c->is_behind = true;
 	code = go_back(c, info.head.serial - 1, &c->base);
@@ -90,7 +92,7 @@ int recover_copy_open(struct recover_copy *c, const struct archive *a)
 
 void recover_copy_close(struct recover_copy *c)
 {
-	row_list_fini(&c->objects);
+	folder_listing_fini(&c->listed);
 }
 
 /* --- one table ---------------------------------------------------------------------------------------------------- */
@@ -107,12 +109,12 @@ static int note_if_missing(void *arg, const struct manifest_row *row)
 {
 	struct lack *l = arg;
 	uint64_t time = l->plan->snapshot->time, margin = 1, serial = 0;
-	struct manifest_row listed;
+	enum repo_result r = row->object != NULL ? folder_listing_check(&l->c->listed, row) : REPO_OK;
 	struct segment segment;
 	bool has_key = row->key_id == KEYRING_UNKNOWN || repo_has_key(l->c->a.repo, row->key_id);
 
-	if (row->object == NULL ||
-	    (has_key && row_list_find(&l->c->objects, row->object, &listed) && listed.bytes == row->bytes))
+	/* A cold object is not lost, so the restore reports it rather than going back in time. */
+	if (row->object == NULL || (has_key && (r == REPO_OK || r == REPO_COLD)))
 		return 0;
 	if (segment_of_row(row, &segment)) {
 		time = segment.first_time;

@@ -6,16 +6,16 @@
 #ifndef ARCHIVE_RESTORE_RECOVER_COPY_H
 #define ARCHIVE_RESTORE_RECOVER_COPY_H
 
-#include "manifest/row_list.h"
+#include "folder/folder_listing.h"
 #include "restore/recover_plan.h"
 
 struct recover_copy { /* of one folder */
 	struct archive a;
-	struct row_list objects; /* the names and sizes of its data objects and pages, from one listing */
-	uint64_t base;           /* for folder_pin: the newest commit that has its pages; 0: the newest of all */
-	uint64_t later;          /* the latest commit that the names of the objects show */
-	uint64_t access;         /* the version of the newest access object */
-	uint64_t missing_key;    /* of an object that the table being checked needs; KEYRING_NONE: none */
+	struct folder_listing listed;
+	uint64_t base;        /* for folder_pin: the newest commit that has its pages; 0: the newest of all */
+	uint64_t later;       /* the latest commit that the names of the objects show */
+	uint64_t access;      /* the version of the newest access object */
+	uint64_t missing_key; /* of an object that the table being checked needs; KEYRING_NONE: none */
 	bool is_legacy;
 	bool is_behind; /* a commit after the base is damaged or missing, or lacks pages; that has been logged */
 };

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "data/attr.h"
 #include "folder/folder.h"
+#include "folder/folder_listing.h"
 #include "folder/rows.h"
 #include "folder/upload.h"
 #include "format/object.h"
@@ -28,8 +29,7 @@ struct comparison {
 	struct archive *a;
 	struct faults_search *s;
 	struct faults *f;
-	struct row_list listed; /* by the objects' names; `sum` is 1 for one that is cold */
-	uint64_t listed_bytes;
+	struct folder_listing listed;
 	struct row_list batch; /* the rows whose objects are to be read next */
 	uint64_t largest;
 	pthread_mutex_t lock; /* guards s and f while a batch is read */
@@ -58,28 +58,6 @@ void faults_pause(struct archive *a, unsigned failures)
 
 /* --- the listing -------------------------------------------------------------------------------------------------- */
 
-static bool add_listed(void *arg, const char *name, uint64_t bytes)
-{
-	struct comparison *c = arg;
-	struct manifest_row row = { name + strlen(c->a->id) + 1, .bytes = bytes, .sum = repo_last_is_cold(c->a->repo) };
-
-	row.object = row.key;
-	if (row_list_is_key(bytes_str(row.key)))
-		row_list_put(&c->listed, &row);
-	c->listed_bytes += bytes;
-	return true;
-}
-
-/* What a request for the object would return, as far as the listing shows. */
-static enum repo_result look_up(const struct comparison *c, const struct manifest_row *row)
-{
-	struct manifest_row listed;
-
-	if (!row_list_find(&c->listed, row->object, &listed))
-		return REPO_ABSENT;
-	return listed.sum != 0 ? REPO_COLD : listed.bytes != row->bytes ? REPO_DAMAGED : REPO_OK;
-}
-
 static void add_fault(struct comparison *c, const struct manifest_row *row, enum repo_result r, const char *why)
 {
 	char *text = mem_fmt("%s/%s %s%s", c->a->id, row->object,
@@ -93,7 +71,7 @@ static void add_fault(struct comparison *c, const struct manifest_row *row, enum
 	item_build_init(&b);
 	item_build_item(&b);
 	item_build_name(&b, BYTES_LIT("Why")), item_build_b(&b, bytes_str(text));
-	attr_put_bool(&b, "Hidden", look_up(c, row) == REPO_OK);
+	attr_put_bool(&b, "Hidden", folder_listing_check(&c->listed, row) == REPO_OK);
 	item_build_close(&b);
 	row_list_put(&c->f->found, &(struct manifest_row){ row->object, item_build_view(&b), .object = row->key });
 	item_build_fini(&b);
@@ -212,7 +190,7 @@ static bool is_in_share(struct comparison *c, const struct manifest_row *row)
 	struct faults_search *s = c->s;
 	char *name = mem_fmt("%s/%s", c->a->id, row->key);
 	uint64_t place = bytes_fnv(BYTES_FNV, bytes_str(name)) >> 20;
-	bool is = s->reads_small && c->listed.n <= BATCH_MAX && c->listed_bytes <= SMALL_BYTES;
+	bool is = s->reads_small && c->listed.objects.n <= BATCH_MAX && c->listed.bytes <= SMALL_BYTES;
 
 	is |= s->share.some > 0 && (place + s->share.of - s->share.first % s->share.of) % s->share.of < s->share.some;
 	is &= s->at == NULL && (s->from == NULL || strcmp(name, s->from) >= 0);
@@ -229,7 +207,7 @@ static bool is_in_share(struct comparison *c, const struct manifest_row *row)
  */
 static int compare_row(struct comparison *c, const struct manifest_row *row)
 {
-	enum repo_result r = look_up(c, row);
+	enum repo_result r = folder_listing_check(&c->listed, row);
 	bool is_suspect = r != REPO_OK || row_list_find(&c->f->suspects, row->object, NULL) ||
 	                  (row->head.n == 0 && !faults_is_data(row->key));
 
@@ -244,10 +222,7 @@ static int compare_row(struct comparison *c, const struct manifest_row *row)
 	return c->batch.n == BATCH_MAX || c->batch.n * c->largest > SMALL_BYTES ? read_batch(c) : 0;
 }
 
-/*
- * The loop takes its manifest before the listing begins.  An object is stored before its row is committed, so the
- * listing then has every object that has not been deleted.
- */
+/* The first step of the loop loads the manifest, which must precede the listing. */
 int faults_find(struct archive *a, const char *prefix, struct faults_search *s, struct faults *f)
 {
 	struct comparison c = { .a = a, .s = s, .f = f, .lock = PTHREAD_MUTEX_INITIALIZER };
@@ -255,14 +230,14 @@ int faults_find(struct archive *a, const char *prefix, struct faults_search *s, 
 	bool more = rows_next(&r);
 
 	if (more)
-		r.code = archive_list(a, add_listed, &c, "%s/%s", a->id, prefix);
+		r.code = folder_listing_read(a, prefix, &c.listed);
 	repo_reload_keys(a->repo);
 	for (; more && r.code == 0; more = rows_next(&r))
 		r.code = r.row.object != NULL ? compare_row(&c, &r.row) : 0;
 	if (r.code == 0)
 		r.code = read_batch(&c);
 	row_list_fini(&c.batch);
-	row_list_fini(&c.listed);
+	folder_listing_fini(&c.listed);
 	return rows_end(&r);
 }
 
