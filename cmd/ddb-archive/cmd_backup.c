@@ -25,6 +25,7 @@
 #include "run/reporter.h"
 #include "timeline/timeline.h"
 #include "verify/faults.h"
+#include "verify/findings.h"
 #include "verify/mend.h"
 
 #define SYSTEM_READ_MS 5000 /* below format level 11 DeleteTable waits for a system backup, for 13 s at most */
@@ -92,16 +93,19 @@ static int fix_time(struct archive *a, struct job_state *r, const char *table, b
 /* Read the table as of the fixed time.  *is_lost: as for mend_read. */
 static int finish_at_fixed_time(struct archive *a, struct job_state *r, const char *table, bool due, bool *is_lost)
 {
-	uint64_t id = attr_number(r->asked, "Table"), time, finished;
-	int code = backup_fixed_time(r, &time, &finished);
+	uint64_t id = attr_number(r->asked, "Table");
+	struct mend_backup b = { .r = r };
+	int code = backup_fixed_time(r, &b.time, &b.finished);
 
 	if (code == 0)
-		code = mend_read(a, id, time, 0, is_lost);
+		code = findings_hash(a, &b.findings);
+	if (code == 0)
+		code = mend_read(a, id, b.time, 0, is_lost);
 	if (code != 0)
 		return code;
 	if (due)
-		push_until(a, bytes_str(table), id, time); /* takes the snapshots, for the sake of later backups */
-	return backup_done(r, time, finished);
+		push_until(a, bytes_str(table), id, b.time); /* takes the snapshots, for the sake of later backups */
+	return mend_finish_backup(&b);
 }
 
 /*
@@ -128,18 +132,21 @@ static int archive_last_writes(struct archive *a, const struct job_state *r, str
 static int finish_at_present(struct archive *a, struct job_state *r, const char *table, bool *is_lost)
 {
 	struct push p = { .restorable_time = 0 };
-	uint64_t time = 0;
+	struct mend_backup b = { .r = r };
 	int code = push_begin(a, table, &p);
 
 	*is_lost = false;
+	if (code == 0)
+		code = findings_hash(a, &b.findings);
 	if (code == 0 && p.location.table.id != attr_number(r->asked, "Table"))
 		code = archive_error(a, DDB_EXIT_NEGATIVE, "table %s was deleted and created again", table);
 	if (code == 0 && is_system(r))
-		code = archive_last_writes(a, r, &p, &time, is_lost);
-	else if (code == 0 && (code = push_finalize(a, &p, &time)) == 0)
-		code = mend_read(a, p.location.table.id, time, 0, is_lost);
+		code = archive_last_writes(a, r, &p, &b.time, is_lost);
+	else if (code == 0 && (code = push_finalize(a, &p, &b.time)) == 0)
+		code = mend_read(a, p.location.table.id, b.time, 0, is_lost);
+	b.finished = push_newest(&p);
 	if (code == 0)
-		code = backup_done(r, time, push_newest(&p));
+		code = mend_finish_backup(&b);
 	if (code == 0)
 		report_if_late(r, "the archive could not be read as of the request");
 	push_end(&p);
@@ -161,10 +168,12 @@ static int make_backup(struct archive *a, struct job_state *r, bool time_only)
 	progress_set_waiting(true);
 	lock = push_lock(a, table);
 	progress_set_waiting(false);
-	code = r->steps > 0 ? finish_at_fixed_time(a, r, table, due, &is_lost)
-	                    : finish_at_present(a, r, table, &is_lost);
-	if (is_lost) /* but the table has been repaired */
-		code = finish_at_present(a, r, table, &is_lost);
+	do {
+		code = r->steps > 0 ? finish_at_fixed_time(a, r, table, due, &is_lost)
+		                    : finish_at_present(a, r, table, &is_lost);
+		if (is_lost) /* but the table has been repaired */
+			code = finish_at_present(a, r, table, &is_lost);
+	} while (code == MEND_READ_AGAIN);
 	push_unlock(lock);
 	return code;
 }
@@ -201,11 +210,10 @@ static int run_backup(struct archive *a, const char *id, struct job_state *r, bo
 	}
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)
 		fail_backup(a, r, id, archive_why(a, code));
-	if (code == 0)
+	if (code == 0 && time_only)
 		code = backup_unmark_lost(a, id);
-	if (code == 0 && !time_only) {
+	else if (code == 0)
 		end_job(a, id, NULL);
-	}
 	return code;
 }
 

@@ -5,6 +5,9 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/fault.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "format/backup.h"
 #include "format/inventory.h"
 #include "pitr/pitr.h"
 #include "push/push.h"
@@ -143,4 +146,24 @@ int mend_read(struct archive *a, uint64_t table, uint64_t time, uint64_t read_ms
 	if (code == 0)
 		code = mend_locked(a, table);
 	return code == 0 ? read_table(a, table, time, read_ms, is_lost) : code;
+}
+
+/* A mark stems from an earlier attempt, unless the backup is finished already. */
+static int enter_backup(struct archive *a, void *arg)
+{
+	const struct mend_backup *b = arg;
+	struct job_state in_edit = *b->r;
+	uint64_t findings;
+	int code = rows_get(a, NULL, "%s/" RECORDS_DONE, b->r->dir);
+
+	if (code != DDB_EXIT_NEGATIVE || (code = findings_hash(a, &findings)) != 0)
+		return code;
+	in_edit.a = a;
+	code = findings == b->findings ? backup_done(&in_edit, b->time, b->finished) : MEND_READ_AGAIN;
+	return code == 0 ? backup_unmark_lost(a, strchr(b->r->dir, '/') + 1) : code;
+}
+
+int mend_finish_backup(struct mend_backup *b)
+{
+	return folder_commit(b->r->a, enter_backup, b);
 }

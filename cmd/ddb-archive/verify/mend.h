@@ -7,7 +7,9 @@
 #ifndef ARCHIVE_VERIFY_MEND_H
 #define ARCHIVE_VERIFY_MEND_H
 
-#include "format/archive.h"
+#include "format/job_state.h"
+
+#define MEND_READ_AGAIN (-5) /* instead of an exit code */
 
 /* Repair the tables with these names, or all tables and the users, roles and keys.  A failure stops no other repair. */
 int mend_tables(struct archive *a, char *const *names, size_t n);
@@ -19,5 +21,17 @@ int mend_tables(struct archive *a, char *const *names, size_t n);
  *   *is_lost  this time cannot be restored, but a later one probably can
  */
 int mend_read(struct archive *a, uint64_t table, uint64_t time, uint64_t read_ms, bool *is_lost);
+
+struct mend_backup {
+	const struct job_state *r;
+	uint64_t time, finished; /* as for backup_done */
+	uint64_t findings;       /* from findings_hash, before the backup was read */
+};
+
+/*
+ * Make a backup AVAILABLE after it has been read.  A check does not judge unfinished backups.  So if one has recorded
+ * anything since the reading began, an object may have been damaged after it was read: the result is MEND_READ_AGAIN.
+ */
+int mend_finish_backup(struct mend_backup *b);
 
 #endif

@@ -6,6 +6,7 @@
 #include "cmd/ddb-archive/cmd.h"
 #include "cmd/ddb-archive/format/backup.h"
 #include "cmd/ddb-archive/verify/findings.h"
+#include "cmd/ddb-archive/verify/mend.h"
 #include "cmd/ddb-archive/verify/verify.h"
 #include "data/tx_lock.h"
 
@@ -476,7 +477,33 @@ TEST(a_slow_check_does_not_erase_what_a_later_one_has_found)
 	bench_close();
 }
 
-CHECK_MAIN(X(a_slow_check_does_not_erase_what_a_later_one_has_found)
+TEST(a_backup_is_read_again_if_a_check_has_found_damage_since_its_reading)
+{
+	BENCH_IN_BOTH_FORMATS {
+		const char *id = "00000000000001-00000000";
+		struct job_state r = { .a = &bench, .kind = BACKUP_KIND, .dir = mem_fmt(BACKUP_KIND "/%s", id), .lock = -1 };
+		struct mend_backup b = { &r, .time = 5000, .finished = 5000 };
+
+		put_history();
+		put_backup(id, 0);
+		CHECK_INT(findings_hash(&bench, &b.findings), 0);
+		bench_spoil(LOG(4), true);
+		CHECK(check(ALL) > 0 && !is_lost(id));
+		CHECK_INT(mend_finish_backup(&b), MEND_READ_AGAIN);
+		CHECK_INT(rows_get(&bench, NULL, BACKUP_KIND "/%s/" RECORDS_DONE, id), DDB_EXIT_NEGATIVE);
+
+		b.time = b.finished = 12000;
+		CHECK(findings_hash(&bench, &b.findings) == 0 && mend_finish_backup(&b) == 0);
+		CHECK_INT(rows_get(&bench, NULL, BACKUP_KIND "/%s/" RECORDS_DONE, id), 0);
+		bench_spoil(LOG(10), true);
+		CHECK(check(ALL) > 0 && is_lost(id));
+		CHECK(mend_finish_backup(&b) == 0 && is_lost(id)); /* a second process, or a repeated edit */
+		job_state_close(&r);
+	}
+}
+
+CHECK_MAIN(X(a_backup_is_read_again_if_a_check_has_found_damage_since_its_reading)
+           X(a_slow_check_does_not_erase_what_a_later_one_has_found)
            X(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
            X(an_intact_archive_has_no_finding_and_is_not_written)
 	X(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
