@@ -50,7 +50,6 @@ static void set_snapshot(struct chain *c, uint64_t slot, struct bytes end)
 	c->snapshot = slot;
 	c->snapshot_bytes = attr_number(end, "Bytes");
 	c->snapshot_time = attr_number(end, "Time");
-	c->begins = attr_number(end, "Begins") > 0;
 }
 
 static void set_before(struct chain *c, struct bytes sum)
@@ -291,7 +290,6 @@ int chain_add_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t af
 void chain_add_snapshot(struct chain *c, const struct row_list *parts, struct bytes end)
 {
 	char *key = mem_fmt(CHAIN_DIR "snap/%016" PRIx64 "/end", c->table, c->group, attr_number(end, "Slot"));
-	bool has_left_parent = c->first > 0 && c->begins;
 
 	for (size_t i = 0; i < parts->n; i++) {
 		struct manifest_row row = row_list_at(parts, i);
@@ -300,7 +298,6 @@ void chain_add_snapshot(struct chain *c, const struct row_list *parts, struct by
 	}
 	row_list_put(&c->staged, &(struct manifest_row){ .key = key, .head = end });
 	set_snapshot(c, attr_number(end, "Slot"), end);
-	c->begins |= has_left_parent;
 	c->staged_bytes += c->snapshot_bytes;
 	c->bytes = 0;
 	c->stored.due = c->due;

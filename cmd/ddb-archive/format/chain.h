@@ -27,7 +27,6 @@ struct chain {
 	uint64_t quiet; /* how many of the last entries have changed no row */
 	uint64_t snapshot, snapshot_bytes; /* slot and size of the newest snapshot; 0: none */
 	uint64_t snapshot_time;
-	bool begins;    /* that snapshot is the first, or follows a gap; with `first`, it or an earlier one */
 	uint64_t bytes; /* of the segments after it */
 	uint64_t first; /* of a child whose parent is archived: the first slot of its log; otherwise 0 */
 	/* The caller may set these two, and a snapshot clears them. */

@@ -43,8 +43,7 @@ uint64_t push_earliest(const struct push *p)
 	for (const struct chain *c = p->chain; c < p->chain + p->location.parts; c++) {
 		if (chain_awaits_snapshot(c))
 			return UINT64_MAX;
-		if (c->begins || !chain_continues_parent(c))
-			time = MAX(time, c->snapshot_time);
+		time = MAX(time, c->snapshot_time);
 	}
 	return time;
 }
@@ -205,30 +204,29 @@ int push_reload(struct archive *a, struct push *p)
 
 /* --- staging ------------------------------------------------------------------------------------------------------ */
 
-/* A child cannot rely on a parent that has had a gap since its snapshot from before the split.  Parents come first. */
-static void inherit_gap(struct push *p, struct chain *child)
+/*
+ * A child without a snapshot is restored from its parent's, and that fails if the parent's log has a gap before the
+ * split.  So a table's first period, and each one after a gap, begins only when every partition has its own snapshot.
+ */
+static int require_own_snapshots(struct archive *a, struct push *p)
 {
-	struct lineage l;
+	struct coverage row;
+	int code = tables_get(a, p->location.table.id, &row);
 
-	if (!lineage_of(p->location.table.definition, child->group, &l))
-		return;
-	for (const struct chain *c = p->chain; c < child; c++)
-		if (c->group == l.parent)
-			child->broken |= c->broken || (c->begins && c->snapshot > l.slot) ||
-			                 (c->whole > c->snapshot && !chain_continues_parent(c));
+	for (size_t i = 0; i < p->location.parts && code == 0 && push_commit_begins_period(&row); i++)
+		p->chain[i].broken |= p->chain[i].snapshot == 0 && p->chain[i].first > 0;
+	coverage_fini(&row);
+	return code;
 }
 
-/* A pass over the partitions has three turns, so that the many small ones need not wait in line. */
-enum turn {
-	TURN_SMALL, /* logs, and snapshots that take little memory */
-	TURN_LARGE, /* other snapshots */
-	TURN_CHILD, /* a child without a snapshot, which relies on its parent */
-};
-
+/* A pass over the partitions has two turns, so that the many small ones need not wait for the large snapshots. */
 struct pushing {
 	struct push *p;
-	enum turn now, *turn; /* for each partition */
-	uint64_t *time;       /* likewise: up to which it is complete */
+	bool is_second_turn;
+	struct pushed {
+		bool is_large; /* it waits for the second turn */
+		uint64_t time; /* it is complete up to then */
+	} *part;
 	pthread_mutex_t lock;
 	sem_t large;
 };
@@ -242,47 +240,33 @@ static int push_one(struct archive *a, size_t i, void *arg)
 	};
 	int code;
 
-	if (all->turn[i] != all->now)
+	if (all->part[i].is_large != all->is_second_turn)
 		return 0;
-	if (all->now == TURN_CHILD)
-		inherit_gap(p, o.c);
-	code = push_part_run(&o, all->now != TURN_SMALL, &all->time[i]);
-	if (code != PUSH_PART_LARGE)
-		return code;
-	all->turn[i] = TURN_LARGE;
-	return 0;
+	code = push_part_run(&o, all->is_second_turn, &all->part[i].time);
+	all->part[i].is_large = code == PUSH_PART_LARGE;
+	return code == PUSH_PART_LARGE ? 0 : code;
 }
 
 /* Stage every partition once.  *time is the earliest up to which they are complete. */
 static int push_parts(struct archive *a, struct push *p, uint64_t *time)
 {
 	size_t n = p->location.parts;
-	struct pushing all = { p, TURN_SMALL, mem_new(n * sizeof *all.turn), mem_new(n * sizeof *all.time),
-		               .lock = PTHREAD_MUTEX_INITIALIZER };
-	bool has_large = false;
+	struct pushing all = { p, .part = mem_new(n * sizeof *all.part), .lock = PTHREAD_MUTEX_INITIALIZER };
 	int code;
 
 	sem_init(&all.large, 0, PUSH_LARGE_AT_ONCE);
-	for (size_t i = 0; i < n; i++)
-		if (p->chain[i].snapshot == 0 && chain_continues_parent(&p->chain[i]))
-			all.turn[i] = TURN_CHILD;
 	code = workers_run(a, n, PUSH_AT_ONCE, push_one, &all);
 	for (size_t i = 0; i < n; i++)
-		has_large |= all.turn[i] == TURN_LARGE;
-	all.now = TURN_LARGE;
-	if (code == 0 && has_large)
+		all.is_second_turn |= all.part[i].is_large;
+	if (code == 0 && all.is_second_turn)
 		code = workers_run_large(a, n, PUSH_LARGE_AT_ONCE, PUSH_LARGE_BYTES, push_one, &all);
-	all.now = TURN_CHILD;
 	*time = UINT64_MAX;
-	for (size_t i = 0; i < n && code == 0; i++) {
-		code = push_one(a, i, &all);
-		*time = MIN(*time, all.time[i]);
-	}
+	for (size_t i = 0; i < n; i++)
+		*time = MIN(*time, all.part[i].time);
 	push_ahead_record(a, p);
 	sem_destroy(&all.large);
-	free(all.turn);
-	free(all.time);
-	return code;
+	free(all.part);
+	return code == 0 && p->due ? require_own_snapshots(a, p) : code;
 }
 
 /* While timestamps are ahead, the writes of seconds lie within microseconds. */

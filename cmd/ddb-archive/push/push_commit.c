@@ -65,6 +65,11 @@ static int enter_chain(struct archive *a, const struct chain *c, struct coverage
 	return chain_enter(a, c);
 }
 
+bool push_commit_begins_period(const struct coverage *row)
+{
+	return row->floor == 0 || coverage_range_at(row, COVERAGE_GAP, COVERAGE_OPEN - 1) != NULL;
+}
+
 uint64_t push_commit_losses(const struct coverage *row)
 {
 	uint64_t hash = row->floor;
@@ -126,15 +131,30 @@ struct push_commit {
 	struct coverage *row; /* for each table, as the last attempt has left it */
 };
 
-/* An idle table whose row is unchanged costs no look at its chains, which may be in many pages. */
+/* CHAIN_OUTDATED: the manifest has a partition that was split off after p was located. */
+static int check_partitions(struct archive *a, const struct push *p)
+{
+	struct rows r = rows_begin(a, "t/%016" PRIx64 "/def/", p->location.table.id);
+
+	if (rows_previous(&r) && r.row.head.n > 0 &&
+	    item_count(attr_body(r.row.head, "Partitions", ITEM_L)) > p->location.parts)
+		r.code = CHAIN_OUTDATED;
+	return rows_end(&r);
+}
+
+/*
+ * Only a push that knows all partitions can tell where a period begins, and it needs a snapshot of each.  An idle table
+ * whose row is unchanged costs no look at its chains, which may be in many pages.
+ */
 static int check_table(struct archive *a, struct push *p, const struct coverage *row)
 {
-	int code = 0;
+	bool begins = p->confirmed > 0 && push_commit_begins_period(row);
+	int code = begins ? check_partitions(a, p) : 0;
 
-	if (!push_has_staged(p) && row->slots == push_slots(p) && push_commit_losses(row) == p->losses)
+	if (!begins && !push_has_staged(p) && row->slots == push_slots(p) && push_commit_losses(row) == p->losses)
 		return 0;
-	for (size_t i = 0; i < p->location.parts && code == 0; i++)
-		code = chain_check(a, &p->chain[i]);
+	for (struct chain *c = p->chain; c < p->chain + p->location.parts && code == 0; c++)
+		code = begins && c->snapshot == 0 ? CHAIN_OUTDATED : chain_check(a, c);
 	return code;
 }
 
@@ -273,6 +293,9 @@ static int edit_part(struct archive *a, void *arg)
 	struct coverage row;
 	int code = tables_get(a, p->location.table.id, &row);
 
+	/* Another process has archived the table first.  If this is a child, its chain may have to begin at the split. */
+	if (code == 0 && c->o->c->stored.next == 0 && p->floor == 0 && row.floor > 0)
+		code = CHAIN_OUTDATED;
 	if (code == 0)
 		code = chain_check(a, c->o->c);
 	if (code == 0 && enters_definition(p, false))

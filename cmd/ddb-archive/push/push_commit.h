@@ -34,6 +34,8 @@ int push_commit_gap(const struct push_part *o, uint64_t limit, uint64_t *news);
 int push_commit_first(struct archive *a, struct push *p);
 int push_commit_part_first(const struct push_part *o);
 
+/* Has the table no floor yet, or an open gap?  Then the next time that is entered begins a period. */
+bool push_commit_begins_period(const struct coverage *row);
 uint64_t push_commit_losses(const struct coverage *row); /* as in struct push */
 uint64_t push_commit_time(const struct push *p,
                           uint64_t time); /* the table's time after p's commit, given that before */

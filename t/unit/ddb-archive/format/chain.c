@@ -396,27 +396,7 @@ TEST(locks_are_no_items)
 	bench_close();
 }
 
-/* Otherwise the table's gap would end at the parent's snapshot, before any of the child's. */
-TEST(a_child_that_has_inherited_a_gap_does_not_rely_on_its_parent_after_a_second_snapshot)
-{
-	struct chain c = { .table = TABLE, .group = 8, .first = 5, .whole = 5, .next = 5, .broken = true };
-	struct item_build end;
-
-	item_build_init(&end);
-	for (uint64_t slot = 5; slot <= 6; slot++) {
-		bench_head(&end);
-		attr_put_u64(&end, "Slot", slot);
-		attr_put_u64(&end, "Begins", chain_awaits_snapshot(&c));
-		item_build_close(&end);
-		chain_add_snapshot(&c, &(struct row_list){ .n = 0 }, item_build_view(&end));
-		CHECK(c.begins);
-	}
-	item_build_fini(&end);
-	chain_fini(&c);
-}
-
-CHECK_MAIN(X(a_child_that_has_inherited_a_gap_does_not_rely_on_its_parent_after_a_second_snapshot)
-	X(an_empty_archive_has_no_chain) X(segments_follow_each_other) X(a_slower_writer_follows_a_faster_one)
+CHECK_MAIN(X(an_empty_archive_has_no_chain) X(segments_follow_each_other) X(a_slower_writer_follows_a_faster_one)
 	X(another_entry_in_the_same_slot_is_not_committed) X(entries_that_make_no_sense_are_refused) X(a_damaged_last_segment_is_written_again)
 	X(a_gap_is_never_restored_over)
 	X(a_time_is_not_called_lost_while_the_backups_cannot_be_listed) X(a_snapshot_and_the_log_behind_it) X(the_newest_snapshot_before_the_time_is_used)

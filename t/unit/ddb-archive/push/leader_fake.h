@@ -34,6 +34,8 @@ static bool down;                                /* partition 8 has no leader */
 static struct push *overtakes;                   /* runs before the next request is answered */
 static bool recovery = true;                     /* of the table */
 static uint64_t since;                           /* when that was turned on */
+static size_t partitions = 2;                    /* 1: partition 8 is still to be split off */
+static struct lineage split;                     /* of partition 8, unless its group is 0 */
 static bool busy;                                /* a write is chosen after each read of the log */
 
 static uint64_t max_of(uint64_t a, uint64_t b)
@@ -174,9 +176,11 @@ enum result locate_table(struct rpc *l, const struct cluster *c, const char *nam
 	attr_put_open(&b, "Recovery", ITEM_M);
 	attr_put_u64(&b, "Since", since / 1000);
 	item_build_close(&b);
+	if (split.group > 0)
+		lineage_put(&b, BYTES_NONE, &split);
 	item_build_close(&b);
-	*out = (struct location){ .table = { .id = TABLE, .version = 1, .name = BYTES_LIT("t"), .definition = item_build_view(&b), .recovery = recovery },
-		.part = parts, .parts = 2 };
+	*out = (struct location){ .table = { .id = TABLE, .version = 1 + (split.group > 0), .name = BYTES_LIT("t"), .definition = item_build_view(&b), .recovery = recovery },
+		.part = parts, .parts = partitions };
 	return RESULT_OK;
 }
 

@@ -175,6 +175,7 @@ TEST(a_push_that_many_others_have_overtaken_reads_each_entry_once)
 
 TEST(a_first_snapshot_that_fails_leaves_no_hole)
 {
+	struct buf head = { 0 };
 	struct push p;
 	uint64_t end;
 
@@ -191,7 +192,9 @@ TEST(a_first_snapshot_that_fails_leaves_no_hole)
 	CHECK_INT(push_begin(&bench, "t", &p), 0);
 	CHECK_INT(push_run(&bench, &p), 0);
 	check_unbroken(end);
-	CHECK(p.chain[0].begins);
+	CHECK_INT(rows_get(&bench, &head, BENCH_SNAPSHOT "/end", TABLE, UINT64_C(7), p.chain[0].snapshot), 0);
+	CHECK_INT(attr_number(buf_view(&head), "Begins"), 1);
+	buf_fini(&head);
 	stop(&p);
 }
 

@@ -36,6 +36,8 @@ static inline void stop(struct push *p)
 	push_end(p);
 	rpc_close(bench.link);
 	bench_close();
+	partitions = 2;
+	split.group = 0;
 }
 
 /* From the first snapshot of partition 7 on, each slot that was chosen before `end` is in a segment. */

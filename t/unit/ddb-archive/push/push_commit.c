@@ -233,7 +233,83 @@ TEST(of_two_first_pushes_the_later_commit_continues_the_earlier_one)
 	stop(&p);
 }
 
+static void split_off_child(void)
+{
+	uint64_t time = append(&fake[0], 0);
+
+	split = (struct lineage){ 8, 7, time, fake[0].chosen, 0 };
+	partitions = 2;
+	fake[1] = fake[0];
+	append(&fake[1], 0);
+}
+
+static void lose_next_entry(struct leader_fake *l)
+{
+	append(l, 0);
+	l->trimmed = l->chosen;
+}
+
+TEST(the_gap_of_a_parent_lasts_until_its_child_has_a_snapshot)
+{
+	struct push p;
+
+	partitions = 1;
+	start(&p);
+	lose_next_entry(&fake[0]);
+	split_off_child();
+	down = p.snapshot = true;
+	for (int i = 0; i < 2; i++) { /* only the first of the parent's snapshots follows the gap */
+		append(&fake[0], 0);
+		CHECK_INT(push_run(&bench, &p), DDB_EXIT_UNAVAILABLE);
+		CHECK_INT(p.chain[0].stored.snapshot, fake[0].chosen + 1);
+	}
+	down = p.snapshot = false;
+	p.log_only = true;
+	push_at(&p, NOW + 3000);
+	CHECK(p.due && row_of_table()->range->to == COVERAGE_OPEN);
+	p.log_only = false;
+	append(&fake[1], 0);
+	push_at(&p, NOW + 4000);
+	CHECK(p.chain[1].snapshot_time >= NOW + 3000 && row_of_table()->range->to == p.chain[1].snapshot_time);
+	stop(&p);
+}
+
+TEST(a_process_that_does_not_know_a_child_does_not_close_its_gap)
+{
+	struct push slow, other = { .log_only = true };
+
+	partitions = 1;
+	start(&slow);
+	CHECK_INT(push_stage(&bench, &slow), 0);
+	split_off_child();
+	lose_next_entry(&fake[1]);
+	CHECK(push_begin(&bench, "t", &other) == 0 && push_run(&bench, &other) == 0);
+	CHECK_INT(push_commit(&bench, &slow, NULL, NULL), CHAIN_OUTDATED);
+	CHECK(count_gaps() == 1 && row_of_table()->range->to == COVERAGE_OPEN);
+	push_end(&other);
+	stop(&slow);
+}
+
+TEST(a_child_begins_no_chain_of_its_own_once_its_parent_is_restorable)
+{
+	struct push first, second = { .chain = NULL };
+
+	partitions = 1;
+	start_unarchived(&first);
+	CHECK_INT(push_stage(&bench, &first), 0);
+	split_off_child();
+	CHECK(push_begin(&bench, "t", &second) == 0 && push_stage(&bench, &second) == 0);
+	CHECK_INT(push_commit(&bench, &first, NULL, NULL), 0);
+	CHECK_INT(push_commit_part(&(struct push_part){ &bench, &second, second.location.part + 1, second.chain + 1, .lock = NULL }),
+	          CHAIN_OUTDATED);
+	push_end(&second);
+	stop(&first);
+}
+
 CHECK_MAIN(bench.cluster.level = FORMAT_LEVEL_MANIFEST;
+	X(the_gap_of_a_parent_lasts_until_its_child_has_a_snapshot)
+	X(a_process_that_does_not_know_a_child_does_not_close_its_gap)
+	X(a_child_begins_no_chain_of_its_own_once_its_parent_is_restorable)
 	X(the_nodes_release_only_what_is_committed)
 	X(a_long_push_commits_and_releases_as_it_goes)
 	X(the_first_backup_of_a_table_takes_one_commit_with_its_record_and_no_object_for_its_no_ops)
