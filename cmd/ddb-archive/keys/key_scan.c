@@ -27,8 +27,9 @@ struct scan {
 
 	/* Of the folder that is being listed. */
 	struct archive *a;
-	struct row_list known; /* by the names of the objects: what the manifest says of them */
+	struct row_list named; /* by the names of the objects.  Those that rows have expired have a head */
 	struct row_list commits;
+	bool needs_all; /* no manifest tells which objects are garbage */
 };
 
 /* --- objects that have to be read --------------------------------------------------------------------------------- */
@@ -68,14 +69,16 @@ static uint64_t read_key(struct scan *s, struct manifest_row listed)
 		r = repo_key_of(s->a->repo, listed.key, listed.bytes, &listed.key_id);
 	if (r != REPO_OK && r != REPO_ABSENT)
 		s->code = archive_failed(s->a, listed.key, r);
-	if (r == REPO_OK && listed.sum != 0 && s->found.bytes < CACHE_BYTES_MAX)
+	if (r == REPO_OK && listed.sum != 0 && s->found.bytes < CACHE_BYTES_MAX &&
+	    row_list_is_key(bytes_str(listed.key)))
 		row_list_put(&s->found, &listed);
 	return r == REPO_OK ? listed.key_id : KEYRING_UNKNOWN;
 }
 
-static void add_bytes(struct scan *s, uint64_t key_id, uint64_t bytes)
+/* Garbage cannot make a key missing.  A copy without deletions is full of objects under keys that were retired. */
+static void add_bytes(struct scan *s, uint64_t key_id, uint64_t bytes, bool is_needed)
 {
-	if (key_id != KEYRING_UNKNOWN)
+	if (key_id != KEYRING_UNKNOWN && (is_needed || s->needs_all || repo_has_key(s->a->repo, key_id)))
 		key_tally_add(s->tally, key_id, bytes);
 }
 
@@ -90,7 +93,7 @@ static void add_commits(struct scan *s, size_t first, size_t end)
 	if (end - first == 1 ||
 	    (key_id != KEYRING_UNKNOWN && key_id == read_key(s, row_list_at(&s->commits, end - 1)))) {
 		for (size_t i = first; i < end; i++)
-			add_bytes(s, key_id, row_list_at(&s->commits, i).bytes);
+			add_bytes(s, key_id, row_list_at(&s->commits, i).bytes, false);
 		return;
 	}
 	if (s->code == 0)
@@ -111,18 +114,17 @@ static int add_rows(struct scan *s)
 
 	rows_prefetch(&r);
 	while (rows_next(&r)) {
-		struct manifest_row known = { r.row.object, .object = r.row.object, .key_id = r.row.key_id };
+		const char *expired = bytes_starts(bytes_str(r.row.key), BYTES_LIT(SWEEP_EXPIRED_DIR))
+		                              ? r.row.key + strlen(SWEEP_EXPIRED_DIR)
+		                              : "";
 
 		if (r.row.object != NULL) {
-			add_bytes(s, r.row.key_id, r.row.bytes);
-		} else if (bytes_starts(bytes_str(r.row.key), BYTES_LIT(SWEEP_EXPIRED_DIR)) &&
-		           attr_has(r.row.head, "Key")) {
-			known.key = known.object = r.row.key + strlen(SWEEP_EXPIRED_DIR);
-			known.key_id = attr_number(r.row.head, "Key");
-			known.bytes = attr_number(r.row.head, "Bytes");
+			add_bytes(s, r.row.key_id, r.row.bytes, true);
+			row_list_put(&s->named, &(struct manifest_row){ r.row.object, .object = r.row.object,
+			                                                .key_id = r.row.key_id });
+		} else if (row_list_is_key(bytes_str(expired)) && attr_has(r.row.head, "Key")) {
+			row_list_put(&s->named, &(struct manifest_row){ expired, .head = r.row.head });
 		}
-		if (known.key != NULL && known.key_id != KEYRING_UNKNOWN && row_list_is_key(bytes_str(known.key)))
-			row_list_put(&s->known, &known);
 	}
 	return rows_end(&r);
 }
@@ -138,15 +140,16 @@ static bool is_conversion_mark(const char *name)
 static void add_listed(struct scan *s, struct manifest_row listed)
 {
 	char *whole_name = mem_fmt("%s/%s", s->a->id, listed.object);
-	struct manifest_row known;
+	struct manifest_row named;
+	bool is_named = row_list_find(&s->named, listed.object, &named);
 
 	listed.key = whole_name;
-	if (row_list_find(&s->known, listed.object, &known))
-		add_bytes(s, known.key_id, known.bytes);
+	if (is_named && named.head.n > 0)
+		add_bytes(s, attr_number(named.head, "Key"), listed.bytes, false);
 	else if (commit_parse(listed.object, &(uint64_t){ 0 }))
 		row_list_put(&s->commits, &listed);
-	else if (!is_conversion_mark(listed.object) && row_list_is_key(bytes_str(whole_name)))
-		add_bytes(s, read_key(s, listed), listed.bytes);
+	else if (is_named ? named.key_id == KEYRING_UNKNOWN : !is_conversion_mark(listed.object))
+		add_bytes(s, read_key(s, listed), listed.bytes, is_named);
 	free(whole_name);
 	cron_progress(s->cron, "key: %" PRIu64 " objects are counted", ++s->objects);
 	if (s->code == 0 && cron_must_stop(s->cron))
@@ -158,13 +161,14 @@ static int scan_folder(struct scan *s, struct archive *a, bool *has_rows)
 {
 	enum repo_result r = folder_try_refresh(a);
 	struct folder_listing l = { .bytes = 0 };
-	struct folder_info info;
+	struct folder_info info = { .is_legacy = true };
 	int code = r == REPO_OK || r == REPO_NO_KEY ? 0 : archive_failed(a, a->id, r);
 
 	s->a = a;
 	*has_rows = r == REPO_OK;
 	if (*has_rows && (code = folder_info(a, &info)) == 0 && !info.is_legacy)
 		code = add_rows(s);
+	s->needs_all = info.is_legacy || info.head.serial != info.newest;
 	if (code == 0)
 		code = folder_listing_read(a, "", &l);
 	for (size_t i = 0; i < l.objects.n && code == 0 && s->code == 0; i++)
@@ -173,7 +177,7 @@ static int scan_folder(struct scan *s, struct archive *a, bool *has_rows)
 	if (code == 0 && s->code == 0 && s->commits.n > 0)
 		add_commits(s, 0, s->commits.n);
 	folder_listing_fini(&l);
-	row_list_fini(&s->known);
+	row_list_fini(&s->named);
 	row_list_fini(&s->commits);
 	return code != 0 ? code : s->code;
 }

@@ -1,5 +1,6 @@
 /*
  * key_scan: adds up the stored bytes under each key, for a cluster and its predecessors.  Foreign files do not count.
+ * Nor do objects that the manifest does not name, if their key is missing.
  *
  * Rows know the keys of their objects.  Of any other object the first bytes have to be read: pages, abandoned uploads,
  * and everything from format 1.  There may be very many of the last kind, so a cache in HOME/archive-state remembers
