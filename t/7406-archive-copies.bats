@@ -116,11 +116,35 @@ column() { # FIELD
 	planned=$(column time)
 	recover_copy 3
 	assert_regex "$stderr" 'table west: the archive [0-9a-f]+ is incomplete'
+	assert_regex "$stderr" 'intact tables go back .*1 in all, 0 with a later backup.* give --apart'
+	assert_equal "$(column result)" 'recovered in part,recovered in part'
 	assert_equal "$(column time) $(column source)" "$planned common time,common time"
 	assert_equal "${planned%,*}" "${planned#*,}"
 	assert_equal "$(ids east) / $(ids west)" '1 / 1'
 	run -0 ddb user list
 	assert_output --partial bob
+}
+
+@test "copy: --apart keeps the writes of an intact table, whose later backup can be restored in any case" {
+	local backup table
+	two_states
+	new_cluster a
+	backup=$(ddb backup east)
+	ddb down
+	copy_all
+	later_objects "$WEST" | xargs truncate -s 10
+	new_cluster b "$TEMP/copy"
+	recover_copy 3
+	assert_regex "$stderr" '1 in all, 1 with a later backup'
+	ddb restore "$backup" --as back
+	assert_equal "$(ids east) / $(ids back)" '1 / 1 2'
+	for table in east west; do
+		ddb recovery $table off
+		ddb drop $table --yes
+	done
+	recover_copy 3 --apart --cluster "$OLD"
+	refute_regex "$stderr" 'intact tables'
+	assert_equal "$(column result) / $(ids east) / $(ids west)" 'recovered,recovered in part / 1 2 / 1'
 }
 
 last_inherited() { # TABLE

@@ -56,7 +56,7 @@ kit_restores() { # N RECOVER-STATUS
 	on drill ddb kit load "$1.kit"
 	run "-$2" on drill ddb-archive recover
 	[ "$2" -eq 0 ] || assert_output --partial 'which the key file does not have'
-	on drill ddb get notes 1
+	on drill ddb get notes "$1"
 	for n in $(seq "$1"); do
 		wait_for -t 30 has_output -F "$(<"$n.arn")" on drill ddb backup --list --json
 		on drill ddb restore "$(<"$n.arn")" --as "back$n"
@@ -93,6 +93,47 @@ has_forked() { # HOME
 	on real ddb-archive prune --keep-within 1ms
 	on real ddb down
 	kit_restores 1 3
+}
+
+@test "kits: an older kit recovers all writes before the rotation, also without earlier commits" {
+	WRITES=2
+	production
+	on real ddb recovery notes on
+	generation real 1
+	generation real 2
+	generation real 3
+	on real ddb down
+	find repo -path '*/commit/*' -type f | sort | tail -n +2 | xargs rm
+	kit_restores 2 3
+}
+
+@test "kits: a new snapshot of an idle table does not replace what its backup needs" {
+	WRITES=1
+	production
+	generation real 1
+	on real ddb-archive key --quiet
+	on real ddb-archive snapshot --old-keys
+	on real ddb-archive prune --keep-within 1ms
+	on real ddb down
+	kit_restores 1 3
+}
+
+@test "kits: objects that a copy has kept under a retired key need no key" {
+	local old
+	WRITES=1
+	production
+	generation real 1
+	old=$(on real ddb-archive key --count --json | jq -r 'select(.state == "current").key')
+	generation real 2
+	cp -a repo before
+	on real ddb-archive key --rewrite --quiet
+	touch -d '1 hour ago' real/archive.key
+	on real ddb-archive key --remove "$old"
+	on real ddb key adopt --archive
+	on real ddb kit save 2.kit
+	cp -an before/. repo || :
+	assert_equal "$(on real ddb-archive key --count --json | jq -r .state | grep -v plain)" current
+	on real ddb kit check
 }
 
 # bats test_tags=long

@@ -103,6 +103,25 @@ static int check_time(struct recover *r, const struct recover_plan_table *s)
 	return DDB_EXIT_WINDOW;
 }
 
+/* This comes before any table is created, so that the operator can still choose otherwise. */
+static void warn_of_intact_tables(const struct recover_plan *p)
+{
+	size_t tables = 0, with_backups = 0;
+
+	for (const struct recover_plan_table *s = p->v; s < p->v + p->n; s++)
+		if (!s->is_cut && s->time > 0 && s->time < s->wanted) {
+			tables++;
+			with_backups += recover_plan_backup(s, s->wanted) > s->time;
+		}
+	if (tables > 0)
+		log_err("intact tables go back to the earlier time, too, so that transactions across tables stay "
+		        "atomic "
+		        "(%zu in all, %zu with a later backup); to keep their later writes, give --apart, after "
+		        "dropping "
+		        "any that are already recovered",
+		        tables, with_backups);
+}
+
 static int make_plan(struct recover *r)
 {
 	char attempted[PREDECESSOR_ID_DIGITS + 1] = "";
@@ -117,6 +136,8 @@ static int make_plan(struct recover *r)
 		                     r->no_tables ? "users, roles or keys" : "table", r->old.id);
 	if (code == 0)
 		code = fit_to_copies(r);
+	if (code == 0)
+		warn_of_intact_tables(&r->plan);
 	for (size_t i = 0; i < r->plan.n && code == 0; i++)
 		if (r->plan.v[i].name != NULL && r->plan.v[i].how != RECOVER_PLAN_DROPPED)
 			code = check_time(r, &r->plan.v[i]);
@@ -190,7 +211,7 @@ static const char *leave_out(struct recover_plan_table *s, const char *result)
 /* Returns the text for the column `result`.  If an object is damaged or its key is missing, try an earlier backup. */
 static const char *recover_table(struct recover *r, struct recover_plan_table *s)
 {
-	bool is_whole = !s->is_cut;
+	bool is_whole = !s->is_cut && s->time >= s->wanted;
 	int code;
 
 	if (s->how == RECOVER_PLAN_CREATED_LATER || s->how == RECOVER_PLAN_DROPPED)

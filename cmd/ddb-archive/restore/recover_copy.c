@@ -13,8 +13,7 @@
 #include "folder/upload.h"
 #include "legacy/legacy_copy.h"
 #include "pitr/restore_plan.h"
-
-#define LOCK_US 5000000u /* few locks are held for longer */
+#include "verify/loss.h"
 
 /* --- the listing, and the commit to begin with -------------------------------------------------------------------- */
 
@@ -97,57 +96,64 @@ void recover_copy_close(struct recover_copy *c)
 
 /* --- one table ---------------------------------------------------------------------------------------------------- */
 
-struct lack { /* what a restore would not find */
+struct lack { /* what a restore of one partition would not find */
 	struct recover_copy *c;
-	const struct restore_plan *plan;
-	uint64_t time;   /* the latest time that may do without it */
-	uint64_t serial; /* the latest commit that cannot name it; UINT64_MAX: nothing is missing */
+	uint64_t next;   /* the earliest time that the row at hand may have */
+	uint64_t first;  /* the earliest time that needs a missing object; UINT64_MAX: none is missing */
+	uint64_t serial; /* the latest commit that cannot name such an object */
 };
 
-/* A restore reads on to the entries that release its locks, so it must stay clear of a segment that is missing. */
+/*
+ * A segment from format 1 may have no head, and then the previous row must tell its time.  A cold object is not lost, so the restore reports it rather than going
+ * back in time.
+ */
 static int note_if_missing(void *arg, const struct manifest_row *row)
 {
 	struct lack *l = arg;
-	uint64_t time = l->plan->snapshot->time, margin = 1, serial = 0;
 	enum repo_result r = row->object != NULL ? folder_listing_check(&l->c->listed, row) : REPO_OK;
+	bool has_key = row->object == NULL || row->key_id == KEYRING_UNKNOWN || repo_has_key(l->c->a.repo, row->key_id);
 	struct segment segment;
-	bool has_key = row->key_id == KEYRING_UNKNOWN || repo_has_key(l->c->a.repo, row->key_id);
+	bool has_times = segment_of_row(row, &segment) && segment.has_head;
+	uint64_t time = has_times ? segment.first_time : l->next;
 
-	/* A cold object is not lost, so the restore reports it rather than going back in time. */
-	if (row->object == NULL || (has_key && (r == REPO_OK || r == REPO_COLD)))
+	if (has_times)
+		l->next = segment.last_time + 1;
+	if ((has_key && (r == REPO_OK || r == REPO_COLD)) || time >= l->first)
 		return 0;
-	if (segment_of_row(row, &segment)) {
-		time = segment.first_time;
-		margin = LOCK_US;
-	}
-	if (time > l->plan->time)
-		return 0;
-	if (has_key)
-		upload_parse(row->object, &serial);
-	else
-		l->c->missing_key = row->key_id; /* no earlier commit helps */
-	l->time = MIN(l->time, time - MIN(time, margin));
-	l->serial = MIN(l->serial, serial);
+	if (!has_key)
+		l->c->missing_key = row->key_id;
+	l->first = time;
+	upload_parse(row->object, &l->serial);
 	return 0;
 }
 
-/* If the rows from format 1 do not suffice, the restore has the last word. */
-static int find_lack(struct recover_copy *c, const struct inventory *i, uint64_t time, bool is_backup, struct lack *l)
+/*
+ * Lower *time if a restore of this partition to it would miss an object, and then set *older.  A restore reads on to the
+ * entries that release its locks, so later segments matter, too.  If the rows from format 1 do not suffice, the restore
+ * has the last word.
+ */
+static int check_partition(struct recover_copy *c, const struct inventory *i, struct bytes partition, bool is_backup,
+                           uint64_t *time, uint64_t *older)
 {
-	struct value v;
-	int code = 0;
+	struct restore_plan plan = { attr_number(partition, "Group"), *time, i->has_format_1 ? 0 : UINT64_MAX,
+		                     .is_backup = is_backup };
+	int code = restore_plan_make(&c->a, i, &plan);
+	uint64_t begins = plan.snapshot != NULL ? plan.snapshot->time : 0;
+	struct lack l = { c, .next = begins, .first = UINT64_MAX };
 
-	*l = (struct lack){ c, .time = time, .serial = UINT64_MAX };
-	for (struct item_iter it = attr_iter(buf_view(&i->head), "Partitions");
-	     code == 0 && item_next_value(&it, &v);) {
-		struct restore_plan plan = { attr_number(v.body, "Group"), time, .is_backup = is_backup };
-
-		l->plan = &plan;
-		code = restore_plan_make(&c->a, i, &plan);
-		if (code == DDB_EXIT_WINDOW && !i->has_format_1)
-			l->time = l->serial = 0;
-		if (code == 0 || code == DDB_EXIT_WINDOW)
-			code = restore_plan_each_row(&plan, note_if_missing, l);
+	if (code == DDB_EXIT_WINDOW && !i->has_format_1)
+		*time = 0;
+	if (code != 0 && code != DDB_EXIT_WINDOW)
+		return code;
+	restore_plan_each_row(&plan, note_if_missing, &l);
+	if (*time == 0 || l.first == UINT64_MAX)
+		return 0;
+	l.first = MIN(l.first, *time + 1);
+	code = l.first > begins ? loss_include_locked_times(&(struct loss){ .a = &c->a, .i = i }, partition, &l.first)
+	                        : 0;
+	if (l.first <= *time) {
+		*time = l.first - MIN(l.first, 1);
+		*older = *older > 0 ? *older : l.serial;
 	}
 	return code;
 }
@@ -163,16 +169,17 @@ static int try_commit(struct recover_copy *c, const struct recover_plan_table *s
 	struct inventory i;
 	int code = inventory_read(&c->a, s->coverage.table, &i);
 	uint64_t end = MIN(i.coverage.time, coverage_merge_intents(&i.coverage).common);
-	struct lack l = { .time = is_base ? s->time : i.head.n > 0 ? MIN(s->time, end) : 0, .serial = 0 };
+	uint64_t most = is_base ? s->time : i.head.n > 0 ? MIN(s->time, end) : 0;
+	struct value v;
 
 	*older = 0;
-	for (bool is_first = true; code == 0 && l.serial != UINT64_MAX; is_first = false) {
-		*time = !is_backup ? recover_plan_latest(s, l.time) : l.time == s->time ? l.time : 0;
-		if (*time == 0)
+	for (*time = UINT64_MAX; code == 0 && most < *time;) {
+		most = *time = !is_backup ? recover_plan_latest(s, most) : most == s->time ? most : 0;
+		if (most == 0)
 			break;
-		code = find_lack(c, &i, *time, is_backup, &l);
-		if (is_first && l.serial != UINT64_MAX)
-			*older = l.serial;
+		for (struct item_iter it = attr_iter(buf_view(&i.head), "Partitions");
+		     code == 0 && most == *time && item_next_value(&it, &v);)
+			code = check_partition(c, &i, v.body, is_backup, &most, older);
 	}
 	inventory_fini(&i);
 	return code;
@@ -243,6 +250,7 @@ int recover_copy_fit(struct recover_copy *c, struct recover_plan *p)
 			return check_legacy(c, p);
 		is_settled = true;
 		for (struct recover_plan_table *s = p->v; s < p->v + p->n && code == 0; s++) {
+			s->wanted = MAX(s->wanted, s->time);
 			if (!is_restored_from(c, s) || s->checked == s->time || (code = check_table(c, p, s)) != 0 ||
 			    s->checked == s->time)
 				continue;

@@ -47,6 +47,7 @@ struct recover_plan_table { /* times are microseconds since 1970 */
 	bool earlier;    /* a newer table has its name */
 
 	/* For recover_copy.h: */
+	uint64_t wanted;  /* the time that it would get from a complete copy */
 	uint64_t checked; /* the repository has all objects for this time */
 	uint64_t commit;  /* whose rows name them; 0: the newest */
 	bool is_cut;      /* it lacks objects for a time that had been planned */

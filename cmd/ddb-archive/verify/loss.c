@@ -131,7 +131,7 @@ static bool holds_locks(void *outcome)
  * transaction has committed, so the times since the lock are lost as well.  No row shows locks, so this reads the log
  * since the last snapshot.
  */
-static int include_locked_times(struct loss *l, struct bytes partition, uint64_t *first)
+int loss_include_locked_times(struct loss *l, struct bytes partition, uint64_t *first)
 {
 	struct tx_outcome *outcome = tx_outcome_new(false);
 	struct replay r = { .a = l->a,
@@ -179,7 +179,7 @@ static int check_period(struct loss *l, const struct inventory_group *g, struct 
 		else if (code == 0 && time == period.to) /* the log may go on after the period, up to a gap */
 			code = check_plan(l, &p, &is_lost);
 		if (code == 0 && is_lost && first > begin)
-			code = include_locked_times(l, partition, &first);
+			code = loss_include_locked_times(l, partition, &first);
 		if (code != 0 || first > time)
 			continue;
 		if (lost.to > 0 && lost.from != time)

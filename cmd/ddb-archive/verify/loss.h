@@ -31,6 +31,8 @@ struct loss {
 bool loss_is_decidable(const struct loss *l);
 /* Can all partitions be restored to this time?  finished: that attribute of a backup; 0 if it is no backup's time. */
 int loss_at(struct loss *l, uint64_t time, uint64_t finished, bool *is_lost);
+/* The log of this partition is lost from the time *first on.  Lower that to the oldest lock that is held then. */
+int loss_include_locked_times(struct loss *l, struct bytes partition, uint64_t *first);
 uint64_t loss_newest_time(const struct inventory *i); /* of anything that is archived; 0: there is nothing */
 /*
  * Add a COVERAGE_DAMAGE range to out for the times of each partition that the table's coverage offers in vain.  A range

@@ -23,6 +23,7 @@
 #include "cmd/ddb-archive/pitr/pitr.h"
 #include "data/attr.h"
 #include "data/lineage.h"
+#include "data/tx_lock.h"
 #include "proto/entry.h"
 #include "proto/format_level.h"
 #include "base/exit.h"
@@ -157,6 +158,26 @@ static inline void add_entry(struct buf *list, uint64_t slot, const char *key, u
 	item_build_fini(&b);
 	buf_fini(&e);
 	buf_fini(&k);
+}
+
+/* An entry that locks the item "b", which does not exist. */
+static inline void add_lock_of_b(struct buf *list, uint64_t slot)
+{
+	static const uint8_t id[TX_LOCK_TXID_N] = { 1 };
+	struct buf e = { 0 }, key = { 0 }, lock = { 0 };
+	struct item_build b;
+
+	item_build_init(&b);
+	item_of(&b, "b", 1);
+	key_of(item_build_view(&b), &key);
+	tx_lock_put(&lock, &(struct tx_lock){ { id, sizeof id }, 1, BYTES_LIT("k"), 1, TX_LOCK_PUT, false, item_build_view(&b) });
+	entry_put_write(&e, slot * 1000, 1);
+	entry_put_row(&e, &(struct entry_row){ ENTRY_ROW_PUT | ENTRY_ROW_LOCK, buf_view(&key), ITEM_EMPTY, .lock = buf_view(&lock) });
+	buf_lenbytes(list, buf_view(&e));
+	item_build_fini(&b);
+	buf_fini(&e);
+	buf_fini(&key);
+	buf_fini(&lock);
 }
 
 /* Entries of some slots, each of which gives the item "a" its slot as v. */

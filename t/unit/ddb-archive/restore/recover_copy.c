@@ -6,7 +6,7 @@
 #include "cmd/ddb-archive/restore/recover_copy.h"
 #include "cmd/ddb-archive/restore/recover_read.h"
 
-#define ROUND 6000 /* slots; they take longer than a lock is held */
+#define ROUND 6000 /* slots */
 #define LOG_KEY(round) mem_fmt(BENCH_LOG, TABLE, UINT64_C(7), (uint64_t)((round) * ROUND + 1))
 
 /* The item "a" has the last slot as its value.  Three rounds have a segment each. */
@@ -69,9 +69,26 @@ TEST(without_earlier_commits_the_newest_rows_serve_for_an_earlier_time)
 	archive_rounds();
 	shell("cd commit && rm $(ls | tail -n +2)");
 	bench_spoil(LOG_KEY(2), true);
-	CHECK_STR(recovered(), "a=7001 incomplete");
+	CHECK_STR(recovered(), "a=12000 incomplete");
 	bench_spoil(LOG_KEY(0), true);
 	CHECK_STR(recovered(), "nothing incomplete");
+	bench_close();
+}
+
+TEST(the_time_is_before_a_lock_whose_release_is_missing)
+{
+	struct buf list = { 0 };
+
+	archive_rounds();
+	add_lock_of_b(&list, 3 * ROUND + 1);
+	add_entries(&list, 3 * ROUND + 2, 4 * ROUND);
+	put_segment(3 * ROUND + 1, &list);
+	put_slots(4 * ROUND + 1, 5 * ROUND);
+	add_entry(&list, 5 * ROUND + 1, "b", 1);
+	put_segment(5 * ROUND + 1, &list);
+	put_coverage((struct coverage){ .floor = 500, .time = (5 * ROUND + 1) * 1000, .followed = true });
+	bench_spoil(LOG_KEY(5), true);
+	CHECK_STR(recovered(), "a=18000 incomplete");
 	bench_close();
 }
 
@@ -125,5 +142,5 @@ TEST(a_commit_needs_one_copy_of_each_page)
 }
 
 CHECK_MAIN(X(the_newest_complete_commit_is_recovered) X(without_earlier_commits_the_newest_rows_serve_for_an_earlier_time)
-	   X(a_missing_merged_segment_costs_nothing_if_the_copy_has_those_that_it_has_replaced)
+	   X(the_time_is_before_a_lock_whose_release_is_missing) X(a_missing_merged_segment_costs_nothing_if_the_copy_has_those_that_it_has_replaced)
 	   X(an_upload_shows_that_commits_are_missing_unless_it_was_meant_for_the_next_one) X(a_commit_needs_one_copy_of_each_page))

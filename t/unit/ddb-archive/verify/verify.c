@@ -8,7 +8,6 @@
 #include "cmd/ddb-archive/verify/findings.h"
 #include "cmd/ddb-archive/verify/mend.h"
 #include "cmd/ddb-archive/verify/verify.h"
-#include "data/tx_lock.h"
 
 #define LOG(first) mem_fmt(BENCH_LOG, TABLE, (uint64_t)7, (uint64_t)(first))
 #define PART(slot) mem_fmt(BENCH_SNAPSHOT "/00000000", TABLE, (uint64_t)7, (uint64_t)(slot))
@@ -415,26 +414,6 @@ TEST(a_gap_is_listed_with_the_time_that_cannot_be_had)
 	bench_close();
 }
 
-/* An entry that locks the item "b", which does not exist. */
-static void add_lock(struct buf *list, uint64_t slot)
-{
-	static const uint8_t id[TX_LOCK_TXID_N] = { 1 };
-	struct buf e = { 0 }, key = { 0 }, lock = { 0 };
-	struct item_build b;
-
-	item_build_init(&b);
-	item_of(&b, "b", 1);
-	key_of(item_build_view(&b), &key);
-	tx_lock_put(&lock, &(struct tx_lock){ { id, sizeof id }, 1, BYTES_LIT("k"), 1, TX_LOCK_PUT, false, item_build_view(&b) });
-	entry_put_write(&e, slot * 1000, 1);
-	entry_put_row(&e, &(struct entry_row){ ENTRY_ROW_PUT | ENTRY_ROW_LOCK, buf_view(&key), ITEM_EMPTY, .lock = buf_view(&lock) });
-	buf_lenbytes(list, buf_view(&e));
-	item_build_fini(&b);
-	buf_fini(&e);
-	buf_fini(&key);
-	buf_fini(&lock);
-}
-
 TEST(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
 {
 	for (size_t gaps = 0; gaps < 2; gaps++) { /* with the gap, the lost segment has no time that is offered */
@@ -444,7 +423,7 @@ TEST(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
 		bench_open_at(FORMAT_LEVEL_MANIFEST);
 		begin_table();
 		add_entries(&list, 1, 2);
-		add_lock(&list, 3);
+		add_lock_of_b(&list, 3);
 		add_entries(&list, 4, 5);
 		put_segment(1, &list);
 		add_entry(&list, 6, "b", 1);
