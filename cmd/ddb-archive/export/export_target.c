@@ -102,14 +102,15 @@ static int make_bucket(const char *parent, const char *path)
 
 static bool has_prefix(const char *path, const char *prefix)
 {
-	char *url = mem_fmt(DIR "%s", path), *first = NULL;
+	char *url = mem_fmt(DIR "%s", path);
 	struct buf why = { 0 };
 	struct repo *bucket = repo_open(&(struct repo_options){ .url = url, .any_name = true }, &why);
-	bool has = bucket != NULL && repo_first(bucket, prefix, NULL, &first) == REPO_OK && first != NULL;
+	bool has = false;
 
+	if (bucket != NULL)
+		repo_has_any(bucket, prefix, &has);
 	repo_close(bucket);
 	buf_fini(&why);
-	free(first);
 	free(url);
 	return has;
 }

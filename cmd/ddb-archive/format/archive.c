@@ -127,7 +127,6 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	r.fence = fence = fence_name(a);
 	r.folder = a->id;
 	r.is_fork = !home_timeline_is_first(&a->cluster, a->id);
-	r.check_encryption = true;
 	r.is_named = o->repo != NULL;
 	r.key_file = o->key_file != NULL ? o->key_file : key;
 	r.key_optional = o->key_file == NULL;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -13,8 +14,6 @@
 
 #define PUT_TRIES_MAX 3
 #define FOR_GOOD_MS (UINT64_MAX / 2)
-
-static const struct repo_kind *const kinds[] = { &repo_dir, &repo_s3 };
 
 /* Are the length and all characters allowed in a name? */
 static bool is_text(const char *s, bool any)
@@ -85,10 +84,13 @@ static struct repo_shared *shared_new(const struct repo_options *o)
 
 	*s = (struct repo_shared){
 		.fence = mem_str_or_null(o->fence),
-		.folder = mem_str(o->folder != NULL ? o->folder : ""),
+		.folder = mem_str_or_null(o->folder),
+		.key_file = mem_str_or_null(o->key_file),
+		.plain_unless = mem_str_or_null(o->plain_unless),
 		.is_fork = o->is_fork,
+		.key_optional = o->key_optional,
 		.unfenced = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->fence != NULL ? 0 : FOR_GOOD_MS },
-		.unencrypted = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->check_encryption ? 0 : FOR_GOOD_MS },
+		.unencrypted = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->folder != NULL ? 0 : FOR_GOOD_MS },
 		.server_tested = { PTHREAD_MUTEX_INITIALIZER, .until_ms = 0 },
 		.full_as = REPO_FAILED,
 		.lock = PTHREAD_MUTEX_INITIALIZER,
@@ -98,31 +100,25 @@ static struct repo_shared *shared_new(const struct repo_options *o)
 
 struct repo *repo_open(const struct repo_options *o, struct buf *why)
 {
-	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-		size_t n = strlen(kinds[i]->scheme);
+	const struct repo_kind *kind = bytes_starts(bytes_str(o->url), bytes_str(repo_s3.scheme)) ? &repo_s3
+	                                                                                          : &repo_dir;
+	struct repo *r = NULL;
 
-		if (strncmp(o->url, kinds[i]->scheme, n) == 0) {
-			struct repo *r = kinds[i]->open(o, o->url + n, why);
-
-			if (r == NULL)
-				return NULL;
-			r->kind = kinds[i];
-			r->any_name = o->any_name;
-			r->shared = shared_new(o);
-			r->write_lock = o->write_lock != NULL ? write_lock_new(o->write_lock, o->notes, r->server)
-			                                      : NULL;
-			r->keys = (struct repo_keys){ .path = mem_str_or_null(o->key_file),
-				                      .plain_unless = o->plain_unless != NULL ? mem_str(o->plain_unless)
-				                                                              : NULL,
-				                      .optional = o->key_optional };
-			if (repo_reload_keys(r) == REPO_OK)
-				return r;
-			buf_str(why, r->why);
-			repo_close(r);
-			return NULL;
-		}
-	}
-	buf_fmt(why, "%.200s: a repository is dir:PATH or s3://BUCKET[/PREFIX]", o->url);
+	if (bytes_starts(bytes_str(o->url), bytes_str(kind->scheme)))
+		r = kind->open(o, o->url + strlen(kind->scheme), why);
+	else
+		buf_fmt(why, "%.200s: a repository is dir:PATH or s3://BUCKET[/PREFIX]", o->url);
+	if (r == NULL)
+		return NULL;
+	r->kind = kind;
+	r->any_name = o->any_name;
+	r->uses_write_lock = o->write_lock != NULL;
+	r->shared = shared_new(o);
+	write_lock_init(&r->shared->write_lock, o, r->server);
+	if (repo_reload_keys(r) == REPO_OK)
+		return r;
+	buf_str(why, r->why);
+	repo_close(r);
 	return NULL;
 }
 
@@ -134,13 +130,13 @@ void repo_close(struct repo *r)
 		next = idle->next_idle;
 		r->kind->close(idle);
 	}
-	encrypt_close(r->keys.encryption);
-	free(r->keys.path);
-	free(r->keys.plain_unless);
+	encrypt_close(r->keys);
+	write_lock_fini(&r->shared->write_lock);
 	free(r->shared->fence);
 	free(r->shared->folder);
+	free(r->shared->key_file);
+	free(r->shared->plain_unless);
 	free(r->shared);
-	write_lock_free(r->write_lock);
 	r->kind->close(r);
 }
 
@@ -157,7 +153,7 @@ struct repo *repo_borrow(const struct repo *r)
 	if (b == NULL)
 		b = r->kind->copy(r);
 	*b = *r;
-	encrypt_share(b->keys.encryption);
+	encrypt_share(b->keys);
 	return b;
 }
 
@@ -165,7 +161,7 @@ void repo_give_back(struct repo *borrowed)
 {
 	struct repo_shared *s = borrowed->shared;
 
-	encrypt_close(borrowed->keys.encryption);
+	encrypt_close(borrowed->keys);
 	pthread_mutex_lock(&s->lock);
 	borrowed->next_idle = s->idle;
 	s->idle = borrowed;
@@ -249,104 +245,75 @@ bool repo_is_fenced(struct repo *r)
 	return r->shared->fence != NULL && get_fence(r) == REPO_OK;
 }
 
-static enum repo_result decryption_result(struct repo *r, const char *name, enum encrypt_result result,
-                                          struct bytes raw)
+/* --- get */
+
+/* Replace what is stored by the plaintext.  is_whole: b has the whole object, and not only its beginning. */
+static enum repo_result decrypt(struct repo *r, const char *name, bool is_whole, struct buf *b)
 {
-	switch (result) {
-	case ENCRYPT_NO_KEY:
+	struct buf plain = { .max = b->max };
+	uint64_t key = encrypt_id_of(buf_view(b));
+	enum encrypt_result result = is_whole ? encrypt_decrypt(r->keys, name, buf_view(b), &plain)
+	                                      : encrypt_peek(r->keys, buf_view(b), &plain);
+
+	if (result == ENCRYPT_NONE)
+		return REPO_OK;
+	buf_fini(b);
+	*b = plain;
+	if (result == ENCRYPT_NO_KEY)
 		return repo_fail(r, REPO_NO_KEY,
 		                 "%s is encrypted with the key " KEYRING_ID
 		                 "%s; `ddb kit load` adds the keys of a recovery kit",
-		                 name, encrypt_id_of(raw),
-		                 r->keys.encryption != NULL ? ", which the key file does not have"
-		                                            : ": the archive is encrypted, and there is no key file");
-	case ENCRYPT_DAMAGED:
-		return repo_fail(r, REPO_DAMAGED, "%s is damaged, or belongs under another name", name);
-	default:
-		return REPO_OK;
-	}
-}
-
-/* is_whole: stored is the whole object, and not only its beginning. */
-static enum repo_result decrypt(struct repo *r, const char *name, struct bytes stored, bool is_whole, struct buf *out)
-{
-	enum encrypt_result taken = is_whole ? encrypt_decrypt(r->keys.encryption, name, stored, out)
-	                                     : encrypt_peek(r->keys.encryption, stored, out);
-
-	if (taken == ENCRYPT_NONE)
-		buf_bytes(out, stored);
-	return decryption_result(r, name, taken, stored);
+		                 name, key,
+		                 r->keys != NULL ? ", which the key file does not have"
+		                                 : ": the archive is encrypted, and there is no key file");
+	return result == ENCRYPT_OK ? REPO_OK
+	                            : repo_fail(r, REPO_DAMAGED, "%s is damaged, or belongs under another name", name);
 }
 
 enum repo_result repo_decrypt(struct repo *r, const char *name, struct bytes stored, struct buf *out)
 {
 	enum repo_result result = repo_reload_keys(r);
 
-	return result == REPO_OK ? decrypt(r, name, stored, true, out) : result;
+	buf_set(out, result == REPO_OK ? stored : BYTES_NONE);
+	return result == REPO_OK ? decrypt(r, name, true, out) : result;
 }
 
 /* n = 0: the whole object. */
-static enum repo_result get_encrypted(struct repo *r, const char *name, size_t n, struct buf *out)
+static enum repo_result get_stored(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
-	struct buf raw = { 0 };
-	enum repo_result result = r->kind->get(r, name, 0, n, &raw);
-
-	if (result == REPO_OK)
-		result = decrypt(r, name, buf_view(&raw), n == 0, out);
-	buf_fini(&raw);
-	return result;
-}
-
-/* n = 0: the whole object. */
-static enum repo_result get(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
-{
-	size_t before = out->n;
 	enum repo_result result;
 
-	assert(!out->over);
-	if (!repo_accepts_name(r, name))
-		return repo_bad_name(r, name);
-	result = repo_reload_keys(r);
+	buf_clear(out);
+	result = repo_accepts_name(r, name) ? r->kind->get(r, name, from, n, out) : repo_bad_name(r, name);
+	if (result == REPO_OK && out->n < n)
+		result = repo_fail(r, REPO_DAMAGED, "%s: the object is shorter than expected", name);
+	if (result == REPO_OK && n > 0 && from == 0)
+		out->n = n; /* a server may ignore the range */
+	if (result == REPO_OK && n > 0 && out->n > n)
+		result = repo_fail(r, REPO_FAILED, "%s: received %zu bytes instead of %zu", name, out->n, n);
 	if (result != REPO_OK)
-		return result;
-	if (r->keys.encryption != NULL) {
-		assert(from == 0);
-		result = get_encrypted(r, name, n, out);
-	} else {
-		result = r->kind->get(r, name, from, n, out);
-		if (result == REPO_OK && from == 0)
-			result = decryption_result(
-				r, name, encrypt_peek(NULL, (struct bytes){ out->p + before, out->n - before }, NULL),
-				(struct bytes){ out->p + before, out->n - before });
-	}
-	if (result == REPO_OK && n > 0 && r->keys.encryption == NULL && out->n - before != n)
-		result = repo_fail(r, REPO_FAILED, "%s: received %zu bytes instead of %zu", name, out->n - before, n);
-	if (result != REPO_OK) {
-		out->n = before;
-		out->over = false;
-	}
+		buf_clear(out);
 	return result;
-}
-
-enum repo_result repo_get(struct repo *r, const char *name, struct buf *out)
-{
-	return get(r, name, 0, 0, out);
-}
-
-enum repo_result repo_get_part(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
-{
-	assert(n > 0 && n <= REPO_OBJECT_BYTES_MAX);
-	return get(r, name, from, n, out);
 }
 
 enum repo_result repo_get_stored(struct repo *r, const char *name, struct buf *out)
 {
-	return repo_accepts_name(r, name) ? r->kind->get(r, name, 0, 0, out) : repo_bad_name(r, name);
+	return get_stored(r, name, 0, 0, out);
 }
 
-uint64_t repo_stored_bytes(const struct repo *r, uint64_t n)
+enum repo_result repo_get_part(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
-	return n + (r->keys.encryption != NULL ? ENCRYPT_BYTES : 0);
+	enum repo_result result = repo_reload_keys(r);
+
+	buf_clear(out);
+	if (result == REPO_OK)
+		result = get_stored(r, name, from, n, out);
+	return result == REPO_OK && from == 0 ? decrypt(r, name, n == 0, out) : result;
+}
+
+enum repo_result repo_get(struct repo *r, const char *name, struct buf *out)
+{
+	return repo_get_part(r, name, 0, 0, out);
 }
 
 uint64_t repo_last_tag(const struct repo *r)
@@ -356,15 +323,15 @@ uint64_t repo_last_tag(const struct repo *r)
 
 enum repo_result repo_key_of(struct repo *r, const char *name, uint64_t bytes, uint64_t *key)
 {
-	size_t n = bytes < ENCRYPT_HEAD_BYTES ? (size_t)bytes : ENCRYPT_HEAD_BYTES;
 	struct buf begin = { 0 };
-	enum repo_result result = repo_accepts_name(r, name) ? r->kind->get(r, name, 0, n, &begin)
-	                                                     : repo_bad_name(r, name);
+	enum repo_result result = get_stored(r, name, 0, MIN(bytes, ENCRYPT_HEAD_BYTES), &begin);
 
 	*key = encrypt_id_of(buf_view(&begin));
 	buf_fini(&begin);
-	return result;
+	return result == REPO_DAMAGED ? REPO_OK : result; /* it is too short to have a key */
 }
+
+/* --- put */
 
 static enum repo_result check_unencrypted(struct repo *r)
 {
@@ -391,14 +358,12 @@ void repo_assume_plain(struct repo *r)
 /* Before each unencrypted write.  The repository is asked only until it has once shown no key. */
 static enum repo_result allow_plain(struct repo *r)
 {
-	struct repo_keys *k = &r->keys;
-
-	if (k->plain_unless != NULL && access(k->plain_unless, F_OK) == 0)
+	if (r->shared->plain_unless != NULL && access(r->shared->plain_unless, F_OK) == 0)
 		return repo_fail(
 			r, REPO_NO_KEY,
 			"this host encrypts, and %s is missing; put a copy of it back, or run `ddb-archive key` "
 			"if the archive has never had a key",
-			k->path);
+			r->shared->key_file);
 	return find_out(r, &r->shared->unencrypted, FOR_GOOD_MS, check_unencrypted);
 }
 
@@ -413,15 +378,15 @@ enum repo_result repo_encrypt(struct repo *r, const char *name, uint64_t key, st
 
 	if (result != REPO_OK)
 		return result;
-	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
+	if (data.n + (r->keys != NULL ? ENCRYPT_BYTES : 0) > REPO_OBJECT_BYTES_MAX)
 		return too_large(r, name, data);
 	if (!repo_has_key(r, key))
 		return repo_fail(r, REPO_NO_KEY,
 		                 "%s is to be encrypted with the key " KEYRING_ID
 		                 ", which this host does not have; `ddb kit load` adds the keys of a recovery kit",
 		                 name, key);
-	if (r->keys.encryption != NULL)
-		encrypt_object(r->keys.encryption, key != KEYRING_NONE ? key : repo_key(r), name, data, out);
+	if (r->keys != NULL)
+		encrypt_object(r->keys, key != KEYRING_NONE ? key : repo_key(r), name, data, out);
 	else if ((result = allow_plain(r)) == REPO_OK)
 		buf_bytes(out, data);
 	assert(!out->over);
@@ -434,11 +399,11 @@ enum repo_result repo_encrypt(struct repo *r, const char *name, uint64_t key, st
  */
 static enum repo_result compare_existing(struct repo *r, const char *name, struct bytes stored)
 {
-	struct buf there = { .max = REPO_OBJECT_BYTES_MAX }, ours = { 0 };
+	struct buf there = { 0 }, ours = { 0 };
 	enum repo_result result = repo_get(r, name, &there);
 
 	if (result == REPO_OK)
-		result = decrypt(r, name, stored, true, &ours);
+		result = repo_decrypt(r, name, stored, &ours);
 	if (result == REPO_DAMAGED || (result == REPO_OK && !bytes_eq(buf_view(&there), buf_view(&ours))))
 		result = repo_fail(r, REPO_EXISTS, "%s: exists already, with other contents", name);
 	buf_fini(&there);
@@ -446,24 +411,19 @@ static enum repo_result compare_existing(struct repo *r, const char *name, struc
 	return result;
 }
 
-static enum repo_result test_server(struct repo *r)
+enum repo_result repo_put_stored(struct repo *r, const char *name, struct bytes stored, enum repo_put_mode mode)
 {
-	return write_lock_test_server(r->write_lock, r);
-}
+	bool may_lock = mode == REPO_IF_ABSENT && r->uses_write_lock;
+	enum repo_result result = stored.n <= REPO_OBJECT_BYTES_MAX ? allow_change(r, name)
+	                                                            : too_large(r, name, stored);
 
-static enum repo_result store(struct repo *r, const char *name, struct bytes stored, enum repo_put_mode mode)
-{
-	bool may_lock = mode == REPO_IF_ABSENT && r->write_lock != NULL;
-	enum repo_result result;
-
-	if (stored.n > REPO_OBJECT_BYTES_MAX)
-		return too_large(r, name, stored);
-	if (may_lock && (result = find_out(r, &r->shared->server_tested, FOR_GOOD_MS, test_server)) != REPO_OK)
+	if (result == REPO_OK && may_lock)
+		result = find_out(r, &r->shared->server_tested, FOR_GOOD_MS, write_lock_test_server);
+	if (result != REPO_OK)
 		return result;
 	/* If the name exists but the object is gone when we read it, somebody deleted it in between: try again. */
 	for (int i = 0; i < PUT_TRIES_MAX; i++) {
-		result = may_lock ? write_lock_put(r->write_lock, r, name, stored)
-		                  : r->kind->put(r, name, stored, mode);
+		result = may_lock ? write_lock_put(r, name, stored) : r->kind->put(r, name, stored, mode);
 		if (result == REPO_EXISTS)
 			result = compare_existing(r, name, stored);
 		if (result != REPO_ABSENT)
@@ -472,41 +432,25 @@ static enum repo_result store(struct repo *r, const char *name, struct bytes sto
 	return repo_fail(r, REPO_FAILED, "%s: the name is taken, but the object cannot be found", name);
 }
 
-enum repo_result repo_put_stored(struct repo *r, const char *name, struct bytes stored, enum repo_put_mode mode)
-{
-	enum repo_result result = allow_change(r, name);
-
-	return result == REPO_OK ? store(r, name, stored, mode) : result;
-}
-
 enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 {
-	enum repo_result result = allow_change(r, name);
 	struct buf stored = { 0 };
+	enum repo_result result = repo_encrypt(r, name, KEYRING_NONE, data, &stored);
 
 	if (result == REPO_OK)
-		result = repo_encrypt(r, name, KEYRING_NONE, data, &stored);
-	if (result == REPO_OK)
-		result = store(r, name, buf_view(&stored), REPO_IF_ABSENT);
+		result = repo_put_stored(r, name, buf_view(&stored), REPO_IF_ABSENT);
 	buf_fini(&stored);
 	return result;
 }
 
-enum repo_result repo_erase(struct repo *r, const char *name)
-{
-	enum repo_result result = r->kind->delete(r, name);
+/* --- delete */
 
-	/* Ceph adds no second delete marker, so its response hides the versions that a killed process has left. */
-	if (r->marked)
-		r->shared->is_versioned = true;
-	return result == REPO_OK && r->shared->is_versioned ? r->kind->purge(r, name) : result;
-}
-
+/* Ceph adds no second delete marker, so its response hides the versions that a killed process has left. */
 enum repo_result repo_delete(struct repo *r, const char *name)
 {
-	enum repo_result result = allow_change(r, name);
+	enum repo_result result = repo_discard(r, name);
 
-	return result == REPO_OK ? repo_erase(r, name) : result;
+	return result == REPO_OK && r->shared->is_versioned ? r->kind->purge(r, name) : result;
 }
 
 enum repo_result repo_discard(struct repo *r, const char *name)
@@ -516,13 +460,11 @@ enum repo_result repo_discard(struct repo *r, const char *name)
 	return result == REPO_OK ? r->kind->delete(r, name) : result;
 }
 
-/* --- versions */
-
-void repo_note_kept(struct repo *r, const char *why)
+void repo_note_kept(struct repo *r)
 {
 	pthread_mutex_lock(&r->shared->lock);
-	r->shared->kept++;
-	snprintf(r->shared->kept_why, sizeof r->shared->kept_why, "%s", why);
+	if (r->shared->kept++ == 0)
+		memcpy(r->shared->kept_why, r->why, sizeof r->why);
 	pthread_mutex_unlock(&r->shared->lock);
 }
 
@@ -532,10 +474,9 @@ uint64_t repo_kept(struct repo *r, const char **why)
 
 	pthread_mutex_lock(&r->shared->lock);
 	kept = r->shared->kept;
-	memcpy(r->kept_why, r->shared->kept_why, sizeof r->kept_why);
 	pthread_mutex_unlock(&r->shared->lock);
 	if (why != NULL)
-		*why = r->kept_why;
+		*why = kept > 0 ? r->shared->kept_why : "";
 	return kept;
 }
 

@@ -39,7 +39,7 @@ enum repo_result {
 	REPO_NO_BUCKET,   /* s3: the bucket does not exist */
 	/* get: the object's key is unknown.  put: it must be encrypted, and we have no key. */
 	REPO_NO_KEY,
-	REPO_DAMAGED, /* get: an encrypted object is damaged, or was written under another name */
+	REPO_DAMAGED, /* get: the object is too short, or is encrypted and damaged or written under another name */
 	REPO_COLD,    /* get: the object is in a storage class from which it must be restored before it can be read */
 	REPO_FULL,    /* put: the quota or the space is used up; the put is not retried */
 };
@@ -83,10 +83,10 @@ struct repo_options {
 	const char *plain_unless; /* while a file of this path exists, nothing is put without a key; NULL: none */
 	/* Nothing is put or deleted while an object of this name exists; see REPO_FENCE_MS.  NULL: no fence. */
 	const char *fence;
-	const char *folder;    /* of the cluster, for repo_announce_key; NULL: announcements hold for all */
-	bool is_fork;          /* the cluster is older than that folder */
-	bool any_name;         /* the objects are not ours: accept every name that the storage allows */
-	bool check_encryption; /* refuse to write plaintext into an encrypted archive (repo_announce_key) */
+	/* Of the cluster.  With it, nothing plain is written into an encrypted archive (repo_announce_key).  May be NULL. */
+	const char *folder;
+	bool is_fork;  /* the cluster is older than that folder */
+	bool any_name; /* the objects are not ours: accept every name that the storage allows */
 };
 
 /*
@@ -108,22 +108,20 @@ void repo_give_back(struct repo *borrowed);
  * KEYRING_NONE for the current key.  Without a current key the data stay plain, unless the archive must be encrypted.
  */
 enum repo_result repo_encrypt(struct repo *r, const char *name, uint64_t key, struct bytes data, struct buf *out);
-/* The reverse.  Appends only if REPO_OK. */
+/* The reverse.  Like the gets, this replaces the contents of out, which is empty after a failure. */
 enum repo_result repo_decrypt(struct repo *r, const char *name, struct bytes stored, struct buf *out);
 /* Store what repo_encrypt has made.  It is durable on return.  Putting the same data again returns REPO_OK. */
 enum repo_result repo_put_stored(struct repo *r, const char *name, struct bytes stored, enum repo_put_mode mode);
 /* repo_encrypt with the current key, and repo_put_stored with REPO_IF_ABSENT. */
 enum repo_result repo_put(struct repo *r, const char *name, struct bytes data);
-enum repo_result repo_get(struct repo *r, const char *name, struct buf *out); /* appends only if REPO_OK */
+enum repo_result repo_get(struct repo *r, const char *name, struct buf *out);
 /*
- * Append the n bytes at offset `from`, which must all exist; n is 1 to REPO_OBJECT_BYTES_MAX.  With a key file, `from`
- * must be 0, the result may be some 30 bytes shorter, and damage is not detected.
+ * The n bytes at offset `from`, which must all exist; n is 1 to REPO_OBJECT_BYTES_MAX.  Of an encrypted object `from` must
+ * be 0, the result is some 30 bytes shorter, and damage is not detected.
  */
 enum repo_result repo_get_part(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out);
-/* Append the object as it is stored, without decrypting it. */
+/* The object as it is stored, without decrypting it. */
 enum repo_result repo_get_stored(struct repo *r, const char *name, struct buf *out);
-/* The size that repo_list shows for an object of n bytes. */
-uint64_t repo_stored_bytes(const struct repo *r, uint64_t n);
 uint64_t repo_key(const struct repo *r);                        /* id of the current key; KEYRING_NONE: no encryption */
 bool repo_is_fenced(struct repo *r);                            /* false also if the repository fails */
 enum repo_result repo_announce_key(struct repo *r);             /* mark the archive as encrypted */
@@ -151,7 +149,7 @@ uint64_t repo_last_tag(const struct repo *r);
 
 /*
  * In a versioned bucket repo_delete also deletes the object's versions.  If the bucket refuses that, the delete still
- * succeeds.  repo_kept returns the number of such objects, and the last reason in *why unless why is NULL.
+ * succeeds.  repo_kept returns the number of such objects, and the first reason in *why unless why is NULL.
  */
 uint64_t repo_kept(struct repo *r, const char **why);
 /* Delete a damaged object but keep its versions, because an earlier one may be intact. */
@@ -184,13 +182,6 @@ enum repo_result repo_list_folders(struct repo *r, const char *prefix,
 
 /* Would repo_get return REPO_COLD for the object with which a listing calls `each`? */
 bool repo_last_is_cold(const struct repo *r);
-
-/*
- * The first name that repo_list would give, and the last name with this prefix.  The caller frees *name, which is NULL
- * if there is no such object or the result is not REPO_OK.
- */
-enum repo_result repo_first(struct repo *r, const char *prefix, const char *after, char **name);
-enum repo_result repo_last(struct repo *r, const char *prefix, char **name);
 
 enum repo_probe_depth {
 	REPO_PROBE_WRITE, /* only that repo_put works */

@@ -8,11 +8,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,6 +21,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "os/compat.h"
+#include "os/entropy.h"
 #include "os/privilege.h"
 #include "repo/repo_impl.h"
 
@@ -63,6 +65,17 @@ static uint64_t identity_of(const struct stat *st)
 	return bytes_fnv(BYTES_FNV, (struct bytes){ (const uint8_t *)v, sizeof v });
 }
 
+/* The directory `name` within the repository; NULL with errno. */
+static DIR *open_folder(const struct dir *d, const char *name)
+{
+	int fd = openat(d->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *all = fd >= 0 ? fdopendir(fd) : NULL;
+
+	if (all == NULL && fd >= 0)
+		close(fd);
+	return all;
+}
+
 /* --- opening */
 
 static bool is_replaced(const struct dir *d)
@@ -87,13 +100,6 @@ static int open_root(struct dir *d)
 	return d->fd < 0 ? -1 : 0;
 }
 
-static char *parent_of(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash == NULL ? mem_str(".") : mem_copy(path, slash == path ? 1 : (size_t)(slash - path));
-}
-
 static void dir_close(struct repo *r)
 {
 	struct dir *d = (struct dir *)r;
@@ -108,7 +114,7 @@ static struct repo *dir_open(const struct repo_options *o, const char *path, str
 {
 	struct dir *d = mem_new(sizeof *d);
 	size_t n = strlen(path);
-	char *parent;
+	char *copy;
 	struct privilege turn;
 	bool fine;
 
@@ -117,11 +123,11 @@ static struct repo *dir_open(const struct repo_options *o, const char *path, str
 		n--;
 	d->path = mem_copy(path, n);
 	d->fd = -1;
-	parent = parent_of(d->path);
+	copy = mem_str(d->path);
 	turn = dir_turn(&d->repo);
-	fine = n > 0 && (open_root(d) == 0 || (errno == ENOENT && access(parent, X_OK) == 0));
+	fine = n > 0 && (open_root(d) == 0 || (errno == ENOENT && access(dirname(copy), X_OK) == 0));
 	privilege_end(&turn);
-	free(parent);
+	free(copy);
 	if (fine)
 		return &d->repo;
 	buf_fmt(why, "dir:%s: %s", path, n > 0 ? strerror(errno) : "the path of a directory is missing");
@@ -152,22 +158,19 @@ static bool is_temporary(const char *name)
 /* Remove the files that killed puts have left. */
 static void remove_stale(struct dir *d)
 {
-	int fd = openat(d->fd, TEMPORARY, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *all = fd >= 0 ? fdopendir(fd) : NULL;
-	struct dirent *e;
+	DIR *all = open_folder(d, TEMPORARY);
 
-	while (all != NULL && (e = readdir(all)) != NULL) {
-		int file = is_temporary(e->d_name) ? openat(fd, e->d_name, O_RDONLY | O_CLOEXEC) : -1;
+	if (all == NULL)
+		return;
+	for (struct dirent *e; (e = readdir(all)) != NULL;) {
+		int file = is_temporary(e->d_name) ? openat(dirfd(all), e->d_name, O_RDONLY | O_CLOEXEC) : -1;
 
 		if (file >= 0 && flock(file, LOCK_EX | LOCK_NB) == 0)
-			unlinkat(fd, e->d_name, 0);
+			unlinkat(dirfd(all), e->d_name, 0);
 		if (file >= 0)
 			close(file);
 	}
-	if (all != NULL)
-		closedir(all);
-	else if (fd >= 0)
-		close(fd);
+	closedir(all);
 }
 
 /* Always sync the parent: another process may have created the directory a moment ago without syncing yet. */
@@ -188,19 +191,13 @@ static int make_root(struct dir *d)
 static int make_temporary(struct dir *d, char name[TEMPORARY_NAME_MAX])
 {
 	for (int i = 0; i < TEMPORARY_TRIES_MAX; i++) {
-		uint64_t random;
 		struct stat st;
 		int fd;
 
-		if (getrandom(&random, sizeof random, 0) != sizeof random)
-			return -1;
-		snprintf(name, TEMPORARY_NAME_MAX, TEMPORARY "/%016llx", (unsigned long long)random);
+		snprintf(name, TEMPORARY_NAME_MAX, TEMPORARY "/%016" PRIx64, entropy_u64(NULL));
 		fd = openat(d->fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, FILES_MODE);
-		if (fd < 0) {
-			if (errno == EEXIST)
-				continue;
+		if (fd < 0)
 			return -1;
-		}
 		/*
 		 * Another process may have removed the file as stale before we locked it.  On a file system without
 		 * locks we go on unlocked.
@@ -338,64 +335,59 @@ static enum repo_result dir_put(struct repo *r, const char *name, struct bytes d
 
 /* --- get, delete */
 
-static enum repo_result get_file(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
+static enum repo_result read_file(struct dir *d, const char *name, int fd, uint64_t from, size_t n, struct buf *out)
 {
-	struct dir *d = (struct dir *)r;
-	enum repo_result result = REPO_OK;
-	struct stat st = { 0 };
-	int fd = open_root(d) == 0 ? openat(d->fd, name, O_RDONLY | O_CLOEXEC) : -1;
-	size_t left = 0;
+	struct stat st;
 
-	if (fd < 0)
-		return is_missing(errno) ? repo_fail(r, REPO_ABSENT, "%s/%s: no such object", d->path, name)
-		                         : fail(d, name, "open");
 	if (fstat(fd, &st) != 0)
-		result = fail(d, name, "stat");
-	else if (!S_ISREG(st.st_mode))
-		result = repo_fail(r, REPO_ABSENT, "%s/%s: not a file", d->path, name);
-	else if ((left = n > 0 ? n : (size_t)st.st_size) > REPO_OBJECT_BYTES_MAX || (buf_room(out, left), out->over))
-		result = repo_fail(r, REPO_FAILED, "%s/%s: the object is too large (%lld bytes)", d->path, name,
-		                   (long long)st.st_size);
-	while (result == REPO_OK && left > 0) {
-		ssize_t got = inject_fault("repo.read") == 0 ? pread(fd, out->p + out->n, left, (off_t)from) : -1;
+		return fail(d, name, "stat");
+	if (!S_ISREG(st.st_mode))
+		return repo_fail(&d->repo, REPO_ABSENT, "%s/%s: not a file", d->path, name);
+	n = n > 0 ? n : (size_t)st.st_size;
+	if (n > REPO_OBJECT_BYTES_MAX || (buf_room(out, n), out->over))
+		return repo_fail(&d->repo, REPO_FAILED, "%s/%s: the object is too large (%lld bytes)", d->path, name,
+		                 (long long)st.st_size);
+	while (out->n < n) {
+		off_t at = (off_t)(from + out->n);
+		ssize_t got = inject_fault("repo.read") == 0 ? pread(fd, out->p + out->n, n - out->n, at) : -1;
 
 		if (got == 0)
-			result = repo_fail(r, REPO_FAILED, "%s/%s: it became shorter while it was read", d->path, name);
-		else if (got < 0 && errno != EINTR)
-			result = fail(d, name, "read");
-		else if (got > 0) {
+			return repo_fail(&d->repo, REPO_DAMAGED, "%s/%s: the object is shorter than expected", d->path,
+			                 name);
+		if (got > 0)
 			out->n += (size_t)got;
-			from += (uint64_t)got;
-			left -= (size_t)got;
-		}
+		else if (errno != EINTR)
+			return fail(d, name, "read");
 	}
-	close(fd);
-	return result;
+	return REPO_OK;
 }
 
 static enum repo_result dir_get(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
+	struct dir *d = (struct dir *)r;
 	struct privilege turn = dir_turn(r);
-	enum repo_result result = get_file(r, name, from, n, out);
+	int fd = open_root(d) == 0 ? openat(d->fd, name, O_RDONLY | O_CLOEXEC) : -1;
+	enum repo_result result;
 
 	privilege_end(&turn);
+	if (fd < 0)
+		return is_missing(errno) ? repo_fail(r, REPO_ABSENT, "%s/%s: no such object", d->path, name)
+		                         : fail(d, name, "open");
+	result = read_file(d, name, fd, from, n, out);
+	close(fd);
 	return result;
-}
-
-static enum repo_result delete_file(struct repo *r, const char *name)
-{
-	struct dir *d = (struct dir *)r;
-
-	if (open_root(d) == 0 && unlinkat(d->fd, name, 0) == 0)
-		return sync_dirs(d, name) == 0 ? REPO_OK : fail(d, name, "sync of its directory");
-	return is_missing(errno) ? REPO_OK : fail(d, name, "delete");
 }
 
 static enum repo_result dir_delete(struct repo *r, const char *name)
 {
+	struct dir *d = (struct dir *)r;
 	struct privilege turn = dir_turn(r);
-	enum repo_result result = delete_file(r, name);
+	enum repo_result result = REPO_OK;
 
+	if (open_root(d) != 0 || unlinkat(d->fd, name, 0) != 0)
+		result = is_missing(errno) ? REPO_OK : fail(d, name, "delete");
+	else if (sync_dirs(d, name) != 0)
+		result = fail(d, name, "sync of its directory");
 	privilege_end(&turn);
 	return result;
 }
@@ -418,11 +410,6 @@ static void report_file(struct list *l, const char *name, uint64_t bytes)
 	l->over = !l->what->each(l->what->arg, name, bytes);
 	if (was_root)
 		l->turn = dir_turn(&l->d->repo);
-}
-
-static int name_cmp(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 /* Should the object, or any object in the directory, be listed? */
@@ -480,27 +467,23 @@ static enum repo_result list_entry(struct list *l, const char *name)
 /* folder is "" or ends with a /. */
 static enum repo_result list_folder(struct list *l, const char *folder)
 {
-	int fd = openat(l->d->fd, folder[0] != '\0' ? folder : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *all = fd >= 0 ? fdopendir(fd) : NULL;
+	DIR *all = open_folder(l->d, folder[0] != '\0' ? folder : ".");
 	char **names = NULL;
 	size_t n = 0, cap = 0;
 	struct dirent *e;
 	enum repo_result result;
 
-	if (all == NULL) {
-		if (fd >= 0)
-			close(fd);
+	if (all == NULL)
 		return is_missing(errno) ? REPO_OK : fail(l->d, folder, "list");
-	}
 	while ((errno = 0, e = readdir(all)) != NULL) {
 		MEM_GROW(names, n, cap, 64);
-		names[n] = entry_name(l, fd, folder, e);
+		names[n] = entry_name(l, dirfd(all), folder, e);
 		n += names[n] != NULL;
 	}
 	result = errno == 0 ? REPO_OK : fail(l->d, folder, "list");
 	closedir(all);
 	if (n > 1)
-		qsort(names, n, sizeof *names, name_cmp);
+		qsort(names, n, sizeof *names, mem_order_str);
 	for (size_t i = 0; i < n; i++) {
 		if (result == REPO_OK && !l->over)
 			result = list_entry(l, names[i]);

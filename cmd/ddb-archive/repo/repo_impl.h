@@ -19,17 +19,18 @@ struct repo_finding {
 	_Atomic uint64_t answers;
 };
 
-/* Common to a repo and those borrowed from it.  These also use its write lock and the paths in its keys. */
+/* Common to a repo and those borrowed from it. */
 struct repo_shared {
-	char *fence, *folder;
-	bool is_fork;
+	char *fence, *folder, *key_file, *plain_unless; /* these and the flags are from repo_options */
+	bool is_fork, key_optional;
+	struct write_lock write_lock;
 	struct repo_finding unfenced, unencrypted, server_tested;
-	_Atomic bool is_versioned;        /* a delete has created a delete marker */
-	_Atomic enum repo_result full_as; /* repo_general of the last REPO_FULL; set by the drivers */
+	_Atomic bool is_versioned;        /* a delete has created a delete marker; set by the drivers */
+	_Atomic enum repo_result full_as; /* repo_general of the last REPO_FULL; likewise */
 	pthread_mutex_t lock;             /* guards what follows */
 	struct repo *idle;
 	uint64_t kept;
-	char kept_why[REPO_WHY_BYTES_MAX];
+	char kept_why[REPO_WHY_BYTES_MAX]; /* is written once */
 };
 
 /* The first member of each driver's struct. */
@@ -38,7 +39,6 @@ struct repo {
 	char why[REPO_WHY_BYTES_MAX];
 	uint64_t tag;            /* repo_last_tag; set by list */
 	bool cold;               /* repo_last_is_cold; set by list */
-	bool marked;             /* the last delete has created a delete marker */
 	uint64_t server;         /* a hash of the server and the bucket; set by open */
 	bool ignores_encryption; /* a put has asked for server-side encryption in vain */
 	bool any_name;           /* repo_options */
@@ -46,15 +46,9 @@ struct repo {
 	/* not for the drivers */
 	struct repo_shared *shared;
 	struct repo *next_idle;
-	struct write_lock *write_lock; /* NULL: not needed */
-	struct repo_keys {
-		struct encrypt_keys *encryption; /* NULL: there is no key */
-		char *path;                      /* of the key file; NULL: never encrypt */
-		char *plain_unless;              /* repo_options */
-		bool optional;
-		uint64_t file, changed_ns; /* inode and mtime of the file that was read */
-	} keys;
-	char kept_why[REPO_WHY_BYTES_MAX]; /* what repo_kept has returned */
+	bool uses_write_lock;
+	struct encrypt_keys *keys;            /* NULL: there is no key */
+	uint64_t keys_inode, keys_changed_ns; /* of the file that was read */
 };
 
 /* What a driver is to list. */
@@ -76,11 +70,12 @@ struct repo_kind {
 	void (*close)(struct repo *r);
 	/* Returns REPO_EXISTS without comparing the contents. */
 	enum repo_result (*put)(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode);
-	/* n = 0: the whole object.  May leave partial data in out if it fails. */
+	/* n = 0: the whole object.  out is empty, and may be left with partial data after a failure. */
 	enum repo_result (*get)(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out);
 	enum repo_result (*delete)(struct repo *r, const char *name);
 	enum repo_result (*list)(struct repo *r, const struct repo_listing *l); /* in the storage's own order */
 	void (*about)(struct repo *r, struct buf *out);
+	/* Delete all versions and delete markers, but keep the current version if the object exists. */
 	enum repo_result (*purge)(struct repo *r, const char *name); /* NULL if the driver has no versions */
 };
 
@@ -90,7 +85,6 @@ bool repo_is_name(const char *name);                                /* valid as 
 bool repo_accepts_name(const struct repo *r, const char *name);     /* valid in this repository? */
 bool repo_accepts_prefix(const struct repo *r, const char *prefix); /* of a listing */
 enum repo_result repo_bad_name(struct repo *r, const char *name);   /* fails with a reason */
-enum repo_result repo_erase(struct repo *r, const char *name);      /* repo_delete without checking the name */
-void repo_note_kept(struct repo *r, const char *why);               /* counts for repo_kept */
+void repo_note_kept(struct repo *r); /* counts for repo_kept, with repo_why as the reason */
 
 #endif

@@ -11,27 +11,27 @@
 
 enum repo_result repo_reload_keys(struct repo *r)
 {
-	struct repo_keys *k = &r->keys;
+	const char *path = r->shared->key_file;
 	struct buf why = { 0 };
-	struct encrypt_keys *encryption;
+	struct encrypt_keys *keys;
 	struct stat st = { .st_size = 0 };
 	uint64_t ns;
 
-	if (k->path == NULL || (stat(k->path, &st) != 0 && errno == ENOENT && (k->optional || k->encryption != NULL)))
+	if (path == NULL || (stat(path, &st) != 0 && errno == ENOENT && (r->shared->key_optional || r->keys != NULL)))
 		return REPO_OK;
 	ns = (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec;
-	if (k->encryption != NULL && k->file == st.st_ino && k->changed_ns == ns)
+	if (r->keys != NULL && r->keys_inode == st.st_ino && r->keys_changed_ns == ns)
 		return REPO_OK;
-	encryption = encrypt_open(k->path, &why);
-	if (encryption == NULL)
+	keys = encrypt_open(path, &why);
+	if (keys == NULL) {
 		repo_fail(r, REPO_REFUSED, "%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	if (encryption == NULL)
+		buf_fini(&why);
 		return REPO_REFUSED;
-	encrypt_close(k->encryption);
-	k->encryption = encryption;
-	k->file = st.st_ino;
-	k->changed_ns = ns;
+	}
+	encrypt_close(r->keys);
+	r->keys = keys;
+	r->keys_inode = st.st_ino;
+	r->keys_changed_ns = ns;
 	return REPO_OK;
 }
 
@@ -42,7 +42,7 @@ uint64_t repo_key(const struct repo *r)
 
 uint64_t repo_key_at(const struct repo *r, size_t i)
 {
-	return encrypt_id(r->keys.encryption, i);
+	return encrypt_id(r->keys, i);
 }
 
 size_t repo_key_age(const struct repo *r, uint64_t key)
@@ -61,7 +61,7 @@ bool repo_has_key(const struct repo *r, uint64_t key)
 
 uint64_t repo_keys_changed_ns(const struct repo *r)
 {
-	return r->keys.changed_ns;
+	return r->keys_changed_ns;
 }
 
 /* --- announcements */
@@ -80,7 +80,7 @@ static bool note_announcement(void *arg, const char *name, uint64_t bytes)
 	if (!keyring_parse_id((struct bytes){ (const uint8_t *)id, strcspn(id, "-") }, &(uint64_t){ 0 }))
 		return true; /* a foreign file */
 	all->any = true;
-	all->own = hyphen == NULL || all->folder[0] == '\0' || strcmp(hyphen + 1, all->folder) == 0;
+	all->own = hyphen == NULL || strcmp(hyphen + 1, all->folder) == 0;
 	return !all->own;
 }
 
@@ -98,8 +98,7 @@ enum repo_result repo_is_announced(struct repo *r, bool *is)
 
 enum repo_result repo_announce_key(struct repo *r)
 {
-	const char *folder = r->shared->folder;
-	char *name = mem_fmt(KEYS KEYRING_ID "%s%s", repo_key(r), folder[0] != '\0' ? "-" : "", folder);
+	char *name = mem_fmt(KEYS KEYRING_ID "-%s", repo_key(r), r->shared->folder);
 	enum repo_result result = repo_put(r, name, BYTES_LIT("encrypted\n"));
 
 	free(name);

@@ -108,38 +108,3 @@ enum repo_result repo_has_any(struct repo *r, const char *prefix, bool *has)
 	*has = false;
 	return repo_list_first(r, prefix, 1, note_any, has);
 }
-
-static bool keep_last(void *arg, const char *name, uint64_t bytes)
-{
-	char **last = arg;
-
-	(void)bytes;
-	free(*last);
-	*last = mem_str(name);
-	return true;
-}
-
-static bool keep_first(void *arg, const char *name, uint64_t bytes)
-{
-	keep_last(arg, name, bytes);
-	return false;
-}
-
-enum repo_result repo_first(struct repo *r, const char *prefix, const char *after, char **name)
-{
-	*name = NULL;
-	return repo_list(r, prefix, after, keep_first, name);
-}
-
-enum repo_result repo_last(struct repo *r, const char *prefix, char **name)
-{
-	enum repo_result result;
-
-	*name = NULL;
-	result = repo_list(r, prefix, NULL, keep_last, name);
-	if (result != REPO_OK) {
-		free(*name);
-		*name = NULL;
-	}
-	return result;
-}

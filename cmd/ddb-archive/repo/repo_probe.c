@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/mem.h"
 #include "os/entropy.h"
@@ -34,16 +35,17 @@ static bool probe_each(void *arg, const char *name, uint64_t bytes)
 }
 
 /* The object has just been written. */
-static enum repo_result probe_rules(struct repo *r, const char *name, const struct write_lock *write_lock)
+static enum repo_result probe_rules(struct repo *r, const char *name)
 {
-	struct probe p = { name, repo_stored_bytes(r, FIRST.n), 0 };
+	const struct write_lock *write_lock = &r->shared->write_lock;
+	struct probe p = { name, FIRST.n + (r->keys != NULL ? ENCRYPT_BYTES : 0), 0 };
 	enum repo_result result = repo_put(r, name, BYTES_LIT("second"));
 
-	if (result == REPO_OK && write_lock != NULL)
-		write_lock_forget_server(write_lock);
+	if (result == REPO_OK && write_lock->note != NULL)
+		unlink(write_lock->note); /* so that the next writer tests the server again */
 	if (result == REPO_OK)
 		return repo_fail(r, REPO_FAILED,
-		                 write_lock != NULL && write_lock_is_shared(write_lock)
+		                 write_lock->path != NULL
 		                         ? "an object that exists can be overwritten: only writers with the same home, "
 		                           "which share a lock, are safe from each other"
 		                         : "an object that exists can be overwritten: two writers could destroy each "
@@ -62,10 +64,7 @@ static enum repo_result probe_rules(struct repo *r, const char *name, const stru
 
 static char *probe_name(void)
 {
-	uint64_t random;
-
-	entropy_fill(&random, sizeof random);
-	return mem_fmt("probe/%016" PRIx64, random);
+	return mem_fmt("probe/%016" PRIx64, entropy_u64(NULL));
 }
 
 static bool note_kept(void *arg, const char *name, uint64_t bytes)
@@ -97,8 +96,7 @@ static enum repo_result delete_probe(struct repo *r, const char *name, const cha
 
 	if (result == REPO_REFUSED) {
 		*note = "deleting objects is not permitted; that is enough to archive and restore, but the archive "
-			"grows "
-			"until `ddb-archive prune` runs with permission to delete";
+			"grows until `ddb-archive prune` runs with permission to delete";
 		return strcmp(name, KEPT_OBJECTS) == 0 ? REPO_OK : overwrite(r, KEPT_OBJECTS);
 	}
 	if (strcmp(name, KEPT_VERSIONS) == 0 || repo_kept(r, NULL) > kept) {
@@ -136,7 +134,7 @@ static enum repo_result probe_absence(struct repo *r, const char *name)
 
 enum repo_result repo_probe(struct repo *r, enum repo_probe_depth depth, const char **note)
 {
-	struct write_lock *write_lock = r->write_lock;
+	bool uses_write_lock = r->uses_write_lock;
 	char *name = NULL;
 	enum repo_result result = repo_list(r, KEPT, NULL, note_kept, &name);
 	bool is_kept = name != NULL;
@@ -149,13 +147,12 @@ enum repo_result repo_probe(struct repo *r, enum repo_probe_depth depth, const c
 	else
 		name = probe_name();
 	if (depth == REPO_PROBE_RULES)
-		r->write_lock = NULL; /* test the server itself, without our lock */
+		r->uses_write_lock = false; /* test the server itself, without our lock */
 	if (result == REPO_OK)
 		result = repo_put(r, name, FIRST);
 	if (result == REPO_OK)
-		result = end_probe(r, name, depth == REPO_PROBE_RULES ? probe_rules(r, name, write_lock) : REPO_OK,
-		                   note);
-	r->write_lock = write_lock;
+		result = end_probe(r, name, depth == REPO_PROBE_RULES ? probe_rules(r, name) : REPO_OK, note);
+	r->uses_write_lock = uses_write_lock;
 	if (result == REPO_OK && depth == REPO_PROBE_RULES && *note == NULL)
 		result = probe_absence(r, name);
 	if (r->ignores_encryption)
@@ -168,7 +165,7 @@ enum repo_result repo_probe(struct repo *r, enum repo_probe_depth depth, const c
 bool repo_probe_versions(struct repo *r)
 {
 	char *name = probe_name();
-	bool has = repo_put(r, name, FIRST) != REPO_OK || repo_delete(r, name) != REPO_OK || r->marked;
+	bool has = repo_put(r, name, FIRST) != REPO_OK || repo_delete(r, name) != REPO_OK || r->shared->is_versioned;
 
 	free(name);
 	return has;

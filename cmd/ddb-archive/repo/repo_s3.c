@@ -2,16 +2,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "aws/s3_xml.h"
 #include "base/mem.h"
-#include "base/opt.h"
 #include "repo/repo_impl.h"
 #include "repo/s3_http.h"
-#include "repo/s3_versions.h"
+#include "repo/s3_page.h"
 
 /* Consecutive pages that are empty or repeated.  S3 returns empty pages while it steps over delete markers. */
 #define IDLE_PAGES_MAX 1000
 #define PAGES_MAX 100000
+#define PURGE_PAGES_MAX 100 /* of the versions of one key; the next run deletes the rest */
 
 struct s3 {
 	struct repo repo;
@@ -40,13 +39,11 @@ static struct repo *s3_open(const struct repo_options *o, const char *path, stru
 	if (rest_n > 0 && !repo_is_name(prefix))
 		buf_fmt(why, "s3://%.200s: invalid prefix", path);
 	else
-		s->http = s3_http_new(o, bucket, why);
+		s->http = s3_http_new(&s->repo, o, bucket, why);
 	free(bucket);
 	free(prefix);
-	if (s->http != NULL) {
-		s->repo.server = s3_http_server_hash(s->http);
+	if (s->http != NULL)
 		return &s->repo;
-	}
 	s3_close(&s->repo);
 	return NULL;
 }
@@ -57,175 +54,65 @@ static struct repo *s3_copy(const struct repo *r)
 	struct s3 *s = mem_new(sizeof *s);
 
 	s->prefix = mem_str(from->prefix);
-	s->http = s3_http_copy(from->http);
+	s->http = s3_http_copy(&s->repo, from->http);
 	return &s->repo;
 }
 
-static enum repo_result send_request(struct s3 *s, const struct s3_http_request *r, struct buf *out)
-{
-	enum repo_result result = s3_http_do(s->http, r, out);
-
-	if (result == REPO_FULL)
-		s->repo.shared->full_as = s3_http_full_as(s->http);
-	return result == REPO_OK ? REPO_OK : repo_fail(&s->repo, result, "%s", s3_http_why(s->http));
-}
-
-/* request: all but its key and query. */
-static enum repo_result request_object(struct repo *r, const char *name, struct s3_http_request request,
-                                       struct buf *out)
+/* request: all but its key. */
+static enum repo_result request_object(struct repo *r, const char *name, struct s3_http_request request)
 {
 	struct s3 *s = (struct s3 *)r;
 	char *key = mem_fmt("%s%s", s->prefix, name);
 	enum repo_result result;
 
 	request.key = key;
-	request.query = "";
-	result = send_request(s, &request, out);
+	result = s3_http_do(s->http, &request);
 	free(key);
 	return result;
 }
 
 static enum repo_result s3_put(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode)
 {
-	const struct s3_http_request put = { .method = "PUT", .body = data, .overwrites = mode != REPO_IF_ABSENT };
-	struct buf none = { 0 };
-	enum repo_result result = request_object(r, name, put, &none);
+	enum repo_result result = request_object(
+		r, name, (struct s3_http_request){ "PUT", .body = data, .if_absent = mode == REPO_IF_ABSENT });
 
-	r->ignores_encryption |= result == REPO_OK && s3_http_ignored_encryption(((struct s3 *)r)->http);
-	buf_fini(&none);
 	return result == REPO_ABSENT ? REPO_FAILED : result;
 }
 
 static enum repo_result s3_get(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
-	return request_object(r, name, (struct s3_http_request){ .method = "GET", .from = from, .n = n }, out);
-}
-
-/* A refusal is not an error: an operator who withholds the permission, or locks objects, wants the versions kept. */
-static enum repo_result s3_purge(struct repo *r, const char *name)
-{
-	struct s3 *s = (struct s3 *)r;
-	char *key = mem_fmt("%s%s", s->prefix, name);
-	enum repo_result result = s3_versions_purge(s->http, key);
-
-	free(key);
-	if (result == REPO_UNAVAILABLE)
-		return repo_fail(r, result, "%s", s3_http_why(s->http));
-	if (result != REPO_OK)
-		repo_note_kept(r, s3_http_why(s->http));
-	return REPO_OK;
+	return request_object(r, name, (struct s3_http_request){ "GET", .from = from, .n = n, .out = out });
 }
 
 static enum repo_result s3_delete(struct repo *r, const char *name)
 {
-	struct buf none = { 0 };
-	enum repo_result result = request_object(r, name, (struct s3_http_request){ .method = "DELETE" }, &none);
+	enum repo_result result = request_object(r, name, (struct s3_http_request){ .method = "DELETE" });
 
-	buf_fini(&none);
-	r->marked = result == REPO_OK && s3_http_made_delete_marker(((struct s3 *)r)->http);
 	return result == REPO_ABSENT ? REPO_OK : result;
 }
 
 /* --- list */
 
-struct object {
-	char *key; /* percent-encoded */
-	uint64_t bytes;
-	uint64_t tag;
-	bool cold;
-};
-
-/* One response to ListObjectsV2. */
-struct page {
-	struct object *objects, next;
-	size_t n, cap;
-	char *token;
-	bool is_list, more, bad;
-};
-
-/*
- * Undo encoding-type=url, in place.  Some servers write a space as %20 and others as +; all write a plus as %2B.
- * False if the key has a zero byte.
- */
-static bool url_decode(char *key)
+/* Frees the query.  Call s3_page_fini whatever the result. */
+static enum repo_result read_page(struct s3 *s, enum s3_page_kind kind, struct buf *query, struct s3_page *p)
 {
-	uint8_t *to = (uint8_t *)key;
+	struct buf xml = { .max = S3_PAGE_BYTES_MAX };
+	const struct s3_http_request list = { "GET", "", buf_view(query), .out = &xml,
+		                              .optional = kind == S3_PAGE_VERSIONS };
+	enum repo_result result = s3_http_do(s->http, &list);
 
-	for (const uint8_t *from = to; *from != '\0'; from++, to++) {
-		uint8_t c = *from == '+' ? ' ' : *from, coded;
-
-		if (c == '%' && from[1] != '\0' && bytes_hex((struct bytes){ from + 1, 2 }, &coded, 1)) {
-			c = coded;
-			from += 2;
-		}
-		*to = c;
-		if (c == '\0')
-			return false;
-	}
-	*to = '\0';
-	return true;
-}
-
-static void add_object(struct page *p)
-{
-	if (p->next.key == NULL) {
-		p->bad = true;
-		return;
-	}
-	MEM_GROW(p->objects, p->n, p->cap, 1024);
-	p->objects[p->n++] = p->next;
-	p->next = (struct object){ .key = NULL };
-}
-
-static bool is_object_element(const char *name)
-{
-	return strcmp(name, "Contents") == 0 || strcmp(name, "CommonPrefixes") == 0;
-}
-
-static void on_value(void *arg, const char *parent, const char *name, const char *text)
-{
-	struct page *p = arg;
-
-	if (is_object_element(parent)) {
-		if (strcmp(name, "Key") == 0 || strcmp(name, "Prefix") == 0) {
-			free(p->next.key);
-			p->next.key = mem_str(text);
-		} else if (strcmp(name, "Size") == 0) {
-			p->bad |= !opt_u64(text, &p->next.bytes);
-		} else if (strcmp(name, "ETag") == 0) {
-			p->next.tag = text[0] != '\0' ? bytes_fnv(BYTES_FNV, bytes_str(text)) : 0;
-		} else if (strcmp(name, "StorageClass") == 0) {
-			p->next.cold = strcmp(text, "GLACIER") == 0 || strcmp(text, "DEEP_ARCHIVE") == 0;
-		}
-	} else if (strcmp(parent, "ListBucketResult") == 0) {
-		if (is_object_element(name)) {
-			add_object(p);
-		} else if (strcmp(name, "IsTruncated") == 0) {
-			p->more = strcmp(text, "true") == 0;
-		} else if (strcmp(name, "NextContinuationToken") == 0) {
-			free(p->token);
-			p->token = mem_str(text);
-		}
-	} else if (parent[0] == '\0') {
-		p->is_list = strcmp(name, "ListBucketResult") == 0;
-	}
-}
-
-static void page_fini(struct page *p)
-{
-	for (size_t i = 0; i < p->n; i++)
-		free(p->objects[i].key);
-	free(p->objects);
-	free(p->next.key);
-	free(p->token);
+	if (!s3_page_init(p, kind, buf_view(&xml)) && result == REPO_OK)
+		result = repo_fail(&s->repo, REPO_FAILED, "s3: the response is not a list of %s",
+		                   kind == S3_PAGE_VERSIONS ? "versions" : "objects");
+	buf_fini(query);
+	buf_fini(&xml);
+	return result;
 }
 
 /* prefix: of the keys.  token: the continuation token of the previous page, or NULL for the first page. */
-static enum repo_result read_page(struct s3 *s, const struct repo_listing *l, const char *prefix, const char *token,
-                                  struct page *p)
+static struct buf objects_query(const struct repo_listing *l, const char *prefix, const char *token)
 {
-	struct buf query = { 0 }, answer = { .max = S3_HTTP_PAGE_BYTES_MAX };
-	enum repo_result result;
+	struct buf query = { 0 };
 
 	if (token != NULL)
 		s3_http_param(&query, "continuation-token", token);
@@ -236,33 +123,23 @@ static enum repo_result read_page(struct s3 *s, const struct repo_listing *l, co
 	if (l->page > 0 && token == NULL)
 		buf_fmt(&query, "&max-keys=%zu", l->page);
 	s3_http_param(&query, "prefix", prefix);
-	buf_u8(&query, 0);
-	result = send_request(s,
-	                      &(struct s3_http_request){ .method = "GET", .key = "", .query = (const char *)query.p },
-	                      &answer);
-	if (result == REPO_OK &&
-	    (!s3_xml_read(buf_view(&answer), on_value, p) || !p->is_list || p->bad || (p->more && p->token == NULL)))
-		result = repo_fail(&s->repo, REPO_FAILED, "s3: the response is not a list of objects");
-	buf_fini(&query);
-	buf_fini(&answer);
-	return result;
+	return query;
 }
 
 /* Skip the keys that are not ours.  Returns false if the caller wants no more. */
-static bool deliver_page(struct s3 *s, const struct repo_listing *l, const char *prefix, struct page *p)
+static bool deliver_page(struct s3 *s, const struct repo_listing *l, const char *prefix, struct s3_page *p)
 {
-	for (size_t i = 0; i < p->n; i++) {
-		struct object *o = &p->objects[i];
+	for (struct s3_page_entry *e = p->v; e < p->v + p->n; e++) {
 		const char *name;
 
-		if (!url_decode(o->key) || !bytes_starts(bytes_str(o->key), bytes_str(prefix)))
+		if (!s3_page_decode_key(e->key) || !bytes_starts(bytes_str(e->key), bytes_str(prefix)))
 			continue;
-		name = o->key + strlen(s->prefix);
+		name = e->key + strlen(s->prefix);
 		if (l->folders ? !repo_accepts_prefix(&s->repo, name) : !repo_accepts_name(&s->repo, name))
 			continue;
-		s->repo.tag = o->tag;
-		s->repo.cold = o->cold;
-		if (!l->each(l->arg, name, o->bytes))
+		s->repo.tag = e->tag;
+		s->repo.cold = e->is_cold;
+		if (!l->each(l->arg, name, e->bytes))
 			return false;
 	}
 	return true;
@@ -271,30 +148,90 @@ static bool deliver_page(struct s3 *s, const struct repo_listing *l, const char 
 static enum repo_result s3_list(struct repo *r, const struct repo_listing *l)
 {
 	struct s3 *s = (struct s3 *)r;
-	char *prefix = mem_fmt("%s%s", s->prefix, l->prefix), *token = NULL, *last_key = mem_str("");
+	char *prefix = mem_fmt("%s%s", s->prefix, l->prefix), *token = NULL;
 	enum repo_result result = REPO_OK;
+	uint64_t last_key = 0; /* a hash */
 	bool more = true;
 
-	for (unsigned pages = 0, idle = 0; more && result == REPO_OK; pages++, idle++) {
-		struct page p = { .n = 0 };
+	for (unsigned pages = 0, idle = 0; more && pages < PAGES_MAX && idle < IDLE_PAGES_MAX; pages++, idle++) {
+		struct buf query = objects_query(l, prefix, token);
+		struct s3_page p;
+		uint64_t key;
 
-		result = idle < IDLE_PAGES_MAX && pages < PAGES_MAX
-		                 ? read_page(s, l, prefix, token, &p)
-		                 : repo_fail(r, REPO_FAILED, "s3: the list of objects does not end");
-		if (result == REPO_OK && p.n > 0 && strcmp(p.objects[p.n - 1].key, last_key) != 0) {
-			free(last_key);
-			last_key = mem_str(p.objects[p.n - 1].key);
-			idle = 0;
-		}
+		result = read_page(s, S3_PAGE_OBJECTS, &query, &p);
+		key = result == REPO_OK && p.n > 0 ? bytes_fnv(BYTES_FNV, bytes_str(p.v[p.n - 1].key)) : last_key;
+		idle = key != last_key ? 0 : idle;
+		last_key = key;
 		more = result == REPO_OK && deliver_page(s, l, prefix, &p) && p.more;
 		free(token);
 		token = mem_str_or_null(p.token);
-		page_fini(&p);
+		s3_page_fini(&p);
 	}
 	free(prefix);
 	free(token);
-	free(last_key);
+	return more ? repo_fail(r, REPO_FAILED, "s3: the list of objects does not end") : result;
+}
+
+/* --- versions */
+
+static enum repo_result delete_version(struct s3 *s, const struct s3_page_entry *e)
+{
+	struct buf query = { 0 };
+	enum repo_result result;
+
+	s3_http_param(&query, "versionId", e->version);
+	result = s3_http_do(s->http, &(struct s3_http_request){ "DELETE", e->key, buf_view(&query), .optional = true });
+	buf_fini(&query);
+	return result == REPO_ABSENT ? REPO_OK : result;
+}
+
+/*
+ * Delete the versions of the key that the first page shows; they are listed before those of longer keys.  *done: there
+ * are no more.  The newest marker is deleted last, so the object never reappears.
+ */
+static enum repo_result purge_page(struct s3 *s, const char *key, bool *done)
+{
+	const struct s3_page_entry *marker = NULL;
+	struct buf query = { 0 };
+	enum repo_result result;
+	struct s3_page p;
+
+	s3_http_param(&query, "prefix", key);
+	s3_http_param(&query, "versions", "");
+	result = read_page(s, S3_PAGE_VERSIONS, &query, &p);
+	*done = !p.more;
+	for (size_t i = 0; i < p.n && result == REPO_OK; i++) {
+		if (strcmp(p.v[i].key, key) != 0)
+			*done = true;
+		else if (p.v[i].is_old)
+			result = delete_version(s, &p.v[i]);
+		else if (p.v[i].is_marker)
+			marker = &p.v[i];
+	}
+	if (result == REPO_OK && *done && marker != NULL)
+		result = delete_version(s, marker);
+	s3_page_fini(&p);
 	return result;
+}
+
+/*
+ * In a versioned bucket a DELETE only adds a delete marker, and frees no space.  A rejection is not an error: an
+ * operator who withholds the permission, or locks objects, wants the versions kept.
+ */
+static enum repo_result s3_purge(struct repo *r, const char *name)
+{
+	struct s3 *s = (struct s3 *)r;
+	char *key = mem_fmt("%s%s", s->prefix, name);
+	enum repo_result result = REPO_OK;
+	bool done = false;
+
+	for (unsigned i = 0; !done && result == REPO_OK; i++)
+		result = i < PURGE_PAGES_MAX ? purge_page(s, key, &done)
+		                             : repo_fail(r, REPO_FAILED, "%s: the list of versions does not end", key);
+	free(key);
+	if (result != REPO_OK && result != REPO_UNAVAILABLE)
+		repo_note_kept(r);
+	return result == REPO_UNAVAILABLE ? result : REPO_OK;
 }
 
 static void s3_about(struct repo *r, struct buf *out)

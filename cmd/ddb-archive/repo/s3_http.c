@@ -1,6 +1,7 @@
 #include "repo/s3_http.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -11,6 +12,7 @@
 #include "aws/s3_xml.h"
 #include "aws/sigv4.h"
 #include "base/clock.h"
+#include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -27,20 +29,23 @@
 #define CONNECT_MS_MAX 10000
 #define SILENCE_S_MAX 30 /* without a byte in either direction */
 #define ERROR_BYTES_MAX ((size_t)64 << 10)
-#define WHY_BYTES_MAX 1000
 #define HEADERS_MAX 12
 
 /* Common to a client and its copies. */
 struct shared {
-	atomic_uint sharers;
+	const struct s3_http *original; /* frees this */
 	struct provider *provider;
 	char *cacert;
-	char *owner, *encryption, *kms_key; /* NULL: the header is not sent */
+	struct bytes owner, encryption, kms_key; /* owned values of headers; empty: it is not sent */
 	uint64_t retry_ms, bytes_per_s;
 	_Atomic uint64_t free_us; /* when the rate limit allows the next bytes */
 };
 
+/* How the cause of a failed attempt may be removed at once. */
+enum remedy { NO_REMEDY, SERVER_CLOCK, NEW_KEY, OTHER_REGION };
+
 struct s3_http {
+	struct repo *repo;
 	struct shared *shared;
 	struct client_libcurl lib;
 	CURL *curl;
@@ -49,11 +54,14 @@ struct s3_http {
 	struct cred *key;                /* NULL: none was found so far */
 	enum provider_result key_result; /* of the last search */
 	char key_why[CRED_ERROR_MAX];
-	int64_t ahead_s;            /* the server's clock minus ours */
-	struct client_headers head; /* of the last response */
-	long status;                /* of the last response */
-	struct buf error;           /* the body of a response that is not 2xx */
-	char curl_error[CURL_ERROR_SIZE], why[WHY_BYTES_MAX];
+	int64_t ahead_s; /* the server's clock minus ours */
+
+	/* Of the last attempt: */
+	const struct s3_http_request *request;
+	struct client_headers head;
+	struct buf error; /* the body of a response that is not 2xx */
+	char curl_error[CURL_ERROR_SIZE];
+	enum remedy remedy;
 };
 
 /* --- the bucket */
@@ -64,7 +72,12 @@ static bool is_header_value(const char *s)
 	return s == NULL || *s == '\0' || text_is_token(bytes_str(s), SIZE_MAX);
 }
 
-struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, struct buf *why)
+static struct bytes copy_value(const char *s)
+{
+	return bytes_copy(bytes_str(s != NULL ? s : ""));
+}
+
+struct s3_http *s3_http_new(struct repo *r, const struct repo_options *o, const char *bucket, struct buf *why)
 {
 	struct s3_http *h = mem_new(sizeof *h);
 
@@ -73,7 +86,9 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 		free(h);
 		return NULL;
 	}
+	h->repo = r;
 	h->shared = mem_new(sizeof *h->shared);
+	h->shared->original = h;
 	if (!s3_endpoint_init(&h->endpoint, o, bucket, why))
 		goto bad;
 	if (!is_header_value(o->owner) || !is_header_value(o->kms_key)) {
@@ -83,9 +98,9 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	h->shared->cacert = o->cacert != NULL
 	                            ? mem_str(o->cacert)
 	                            : service_config_cacert(&(struct service_config){ .profile = o->profile });
-	h->shared->owner = mem_str_or_null(o->owner);
-	h->shared->encryption = mem_str_or_null(o->encryption);
-	h->shared->kms_key = mem_str_or_null(o->kms_key);
+	h->shared->owner = copy_value(o->owner);
+	h->shared->encryption = copy_value(o->encryption);
+	h->shared->kms_key = copy_value(o->kms_key);
 	h->sigv4 = sigv4_new();
 	h->shared->provider = provider_new(&(struct provider_opts){
 		.profile = o->profile,
@@ -100,18 +115,18 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	h->shared->retry_ms = o->retry_ms != 0 ? o->retry_ms : RETRY_MS;
 	h->shared->bytes_per_s = o->bytes_per_s;
 	buf_init(&h->error, ERROR_BYTES_MAX);
+	r->server = bytes_fnv(bytes_fnv(BYTES_FNV, bytes_str(h->endpoint.server)), bytes_str(h->endpoint.root));
 	return h;
 bad:
 	s3_http_free(h);
 	return NULL;
 }
 
-struct s3_http *s3_http_copy(const struct s3_http *h)
+struct s3_http *s3_http_copy(struct repo *r, const struct s3_http *h)
 {
 	struct s3_http *copy = mem_new(sizeof *copy);
 
-	*copy = (struct s3_http){ .shared = h->shared, .lib = h->lib, .sigv4 = sigv4_new(), .ahead_s = h->ahead_s };
-	atomic_fetch_add(&h->shared->sharers, 1);
+	*copy = (struct s3_http){ r, h->shared, h->lib, .sigv4 = sigv4_new(), .ahead_s = h->ahead_s };
 	copy->curl = h->lib.init();
 	assert(copy->curl != NULL); /* after the first, only a lack of memory makes it fail */
 	s3_endpoint_copy(&copy->endpoint, &h->endpoint);
@@ -119,15 +134,13 @@ struct s3_http *s3_http_copy(const struct s3_http *h)
 	return copy;
 }
 
-static void release_shared(struct shared *s)
+static void free_shared(struct shared *s)
 {
-	if (atomic_fetch_sub(&s->sharers, 1) > 0)
-		return;
 	provider_free(s->provider);
 	free(s->cacert);
-	free(s->owner);
-	free(s->encryption);
-	free(s->kms_key);
+	free((void *)s->owner.p);
+	free((void *)s->encryption.p);
+	free((void *)s->kms_key.p);
 	free(s);
 }
 
@@ -141,29 +154,9 @@ void s3_http_free(struct s3_http *h)
 	client_headers_fini(&h->head);
 	buf_fini(&h->error);
 	s3_endpoint_fini(&h->endpoint);
-	release_shared(h->shared);
+	if (h->shared->original == h)
+		free_shared(h->shared);
 	free(h);
-}
-
-uint64_t s3_http_server_hash(const struct s3_http *h)
-{
-	return bytes_fnv(bytes_fnv(BYTES_FNV, bytes_str(h->endpoint.server)), bytes_str(h->endpoint.root));
-}
-
-const char *s3_http_why(const struct s3_http *h)
-{
-	return h->why;
-}
-
-enum repo_result s3_http_full_as(const struct s3_http *h)
-{
-	return h->status >= 500 ? REPO_UNAVAILABLE : h->status == 403 ? REPO_REFUSED : REPO_FAILED;
-}
-
-enum repo_result s3_http_fail(struct s3_http *h, const char *why)
-{
-	snprintf(h->why, sizeof h->why, "%s%s: %s", h->endpoint.server, h->endpoint.root, why);
-	return REPO_FAILED;
 }
 
 void s3_http_param(struct buf *query, const char *name, const char *value)
@@ -175,16 +168,17 @@ void s3_http_param(struct buf *query, const char *name, const char *value)
 	sigv4_encode(query, bytes_str(value), false);
 }
 
-/* --- one attempt */
+/* --- the request */
 
-static void md5(struct bytes body, char out[25])
+static void md5_base64(struct bytes body, char out[25])
 {
-	uint8_t raw[EVP_MAX_MD_SIZE];
-	unsigned n = 0;
-	int ok = EVP_Digest(body.p, body.n, raw, &n, EVP_md5(), NULL);
+	uint8_t raw[HASH_MD5_BYTES];
+	struct hash_md5 md5;
 
-	assert(ok && n == 16);
-	EVP_EncodeBlock((unsigned char *)out, raw, 16);
+	hash_md5_init(&md5);
+	hash_md5_add(&md5, body);
+	hash_md5_end(&md5, raw);
+	EVP_EncodeBlock((unsigned char *)out, raw, sizeof raw);
 }
 
 static uint64_t server_us(const struct s3_http *h)
@@ -217,174 +211,161 @@ static void limit_rate(struct shared *s, uint64_t bytes)
 		wait_sleep_us(free_us - now_us);
 }
 
-/* The headers of r for libcurl, signed with the current time. */
-static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *r, const struct cred_key *key,
-                               const char *path, bool put)
+struct headers {
+	struct httpmsg_header v[HEADERS_MAX];
+	size_t n;
+	struct curl_slist *list; /* the same, for libcurl */
+};
+
+/* A header whose value is empty is left out. */
+static void add_header(struct s3_http *h, struct headers *all, const char *name, struct bytes value)
 {
+	char *line;
+
+	if (value.n == 0)
+		return;
+	all->v[all->n++] = (struct httpmsg_header){ bytes_str(name), value };
+	line = mem_fmt("%s: %.*s", name, BYTES_ARG(value));
+	all->list = h->lib.append(all->list, line);
+	free(line);
+}
+
+/* The headers of the request, signed with the current time. */
+static struct curl_slist *sign(struct s3_http *h, const char *path, bool put)
+{
+	const struct s3_http_request *r = h->request;
+	const struct cred_key *key = cred_first(h->key);
 	int64_t now_s = (int64_t)(server_us(h) / 1000000);
-	char date[SIGV4_DATE_BYTES], hash[SIGV4_HASH_BYTES], sum[25];
-	struct httpmsg_header headers[HEADERS_MAX];
-	struct sigv4_req signs = { bytes_str(r->method), bytes_str(path), bytes_str(r->query), headers, 0, BYTES_NONE };
+	char date[SIGV4_DATE_BYTES], hash[SIGV4_HASH_BYTES], sum[25], range[64];
+	struct headers all = { .n = 0 };
 	struct buf auth = { 0 };
-	char range[64];
-	struct curl_slist *list = NULL;
-	size_t n = 0;
 
 	sigv4_date(now_s, date);
 	sigv4_hash(r->body, hash);
-	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Host"), bytes_str(h->endpoint.host) };
-	headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-date"), bytes_str(date) };
-	headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-content-sha256"), bytes_str(hash) };
-	if (key->token.n > 0)
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-security-token"), key->token };
+	add_header(h, &all, "Host", bytes_str(h->endpoint.host));
+	add_header(h, &all, "x-amz-date", bytes_str(date));
+	add_header(h, &all, "x-amz-content-sha256", bytes_str(hash));
+	add_header(h, &all, "x-amz-security-token", key->token);
+	add_header(h, &all, "x-amz-expected-bucket-owner", h->shared->owner);
 	if (put) {
-		md5(r->body, sum);
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("Content-MD5"), bytes_str(sum) };
-		if (!r->overwrites)
-			headers[n++] = (struct httpmsg_header){ BYTES_LIT("If-None-Match"), BYTES_LIT("*") };
+		md5_base64(r->body, sum);
+		add_header(h, &all, "Content-MD5", bytes_str(sum));
+		add_header(h, &all, "If-None-Match", bytes_str(r->if_absent ? "*" : ""));
+		add_header(h, &all, "x-amz-server-side-encryption", h->shared->encryption);
+		add_header(h, &all, "x-amz-server-side-encryption-aws-kms-key-id", h->shared->kms_key);
 	}
-	if (put && h->shared->encryption != NULL)
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption"),
-			                                bytes_str(h->shared->encryption) };
-	if (put && h->shared->kms_key != NULL)
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption-aws-kms-key-id"),
-			                                bytes_str(h->shared->kms_key) };
-	if (h->shared->owner != NULL)
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-expected-bucket-owner"),
-			                                bytes_str(h->shared->owner) };
 	if (r->n > 0) {
-		snprintf(range, sizeof range, "bytes=%llu-%llu", (unsigned long long)r->from,
-		         (unsigned long long)(r->from + r->n - 1));
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("Range"), bytes_str(range) };
+		snprintf(range, sizeof range, "bytes=%" PRIu64 "-%" PRIu64, r->from, r->from + r->n - 1);
+		add_header(h, &all, "Range", bytes_str(range));
 	}
-	signs.headers_n = n;
-	signs.body_hash = bytes_str(hash);
-	sigv4_sign(h->sigv4, &signs, key, (struct sigv4_scope){ bytes_str(h->endpoint.region), BYTES_LIT("s3") }, now_s,
-	           &auth);
-	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Authorization"), buf_view(&auth) };
-	for (size_t i = 0; i < n; i++) {
-		char *line = mem_fmt("%.*s: %.*s", BYTES_ARG(headers[i].name), BYTES_ARG(headers[i].value));
-
-		list = h->lib.append(list, line);
-		free(line);
-	}
+	sigv4_sign(h->sigv4,
+	           &(struct sigv4_req){ bytes_str(r->method), bytes_str(path), r->query, all.v, all.n,
+	                                bytes_str(hash) },
+	           key, (struct sigv4_scope){ bytes_str(h->endpoint.region), BYTES_LIT("s3") }, now_s, &auth);
+	add_header(h, &all, "Authorization", buf_view(&auth));
 	buf_fini(&auth);
-	return h->lib.append(list, "Content-Type:");
+	return h->lib.append(all.list, "Content-Type:");
 }
 
-struct answer {
-	struct s3_http *h;
-	struct buf *out;
-};
+/* --- the response */
+
+static long status_of(struct s3_http *h)
+{
+	long status = 0;
+
+	h->lib.getinfo(h->curl, CURLINFO_RESPONSE_CODE, &status);
+	return status;
+}
 
 static size_t on_body(char *at, size_t one, size_t n, void *arg)
 {
-	struct answer *a = arg;
-	long status = 0;
+	struct s3_http *h = arg;
+	struct buf *out = h->request->out;
 
-	a->h->lib.getinfo(a->h->curl, CURLINFO_RESPONSE_CODE, &status);
-	if (status / 100 != 2) {
-		buf_put(&a->h->error, at, one * n); /* a longer body is truncated */
+	if (status_of(h) / 100 != 2 || out == NULL) {
+		buf_put(&h->error, at, one * n); /* a longer body is truncated */
 		return one * n;
 	}
-	limit_rate(a->h->shared, one * n);
-	buf_put(a->out, at, one * n);
-	return a->out->over ? 0 : one * n;
+	limit_rate(h->shared, one * n);
+	buf_put(out, at, one * n);
+	return out->over ? 0 : one * n;
 }
 
-bool s3_http_made_delete_marker(struct s3_http *h)
+static enum repo_result fail_request(struct s3_http *h, enum repo_result result, const char *why)
 {
-	const char *marker = client_headers_get(&h->head, "x-amz-delete-marker");
-
-	return marker != NULL && strcmp(marker, "true") == 0;
+	return repo_fail(h->repo, result, "%s%s/%s: %s", h->endpoint.server, h->endpoint.root, h->request->key, why);
 }
 
-bool s3_http_ignored_encryption(struct s3_http *h)
-{
-	return h->shared->encryption != NULL && client_headers_get(&h->head, "x-amz-server-side-encryption") == NULL;
-}
-
-/* What to do after an attempt. */
-enum next { DONE, AGAIN, AGAIN_BY_ITS_CLOCK, AGAIN_WITH_A_NEW_KEY, AGAIN_IN_ITS_REGION };
-
-static enum next fail_request(struct s3_http *h, const struct s3_http_request *r, enum repo_result *result,
-                              enum repo_result what, const char *why)
-{
-	snprintf(h->why, sizeof h->why, "%s%s/%s: %s", h->endpoint.server, h->endpoint.root, r->key, why);
-	*result = what;
-	return what == REPO_UNAVAILABLE ? AGAIN : DONE;
-}
-
-static enum next classify_curl_error(struct s3_http *h, const struct s3_http_request *r, CURLcode code, bool over,
-                                     enum repo_result *result)
+static enum repo_result classify_curl_error(struct s3_http *h, CURLcode code)
 {
 	const char *why = h->curl_error[0] != '\0' ? h->curl_error : h->lib.strerror(code);
+	bool over = (h->request->out != NULL && h->request->out->over) || h->head.bytes > CLIENT_HEADERS_BYTES_MAX;
 
 	switch (code) {
 	case CURLE_PEER_FAILED_VERIFICATION:
 	case CURLE_SSL_CACERT_BADFILE:
 	case CURLE_SSL_CERTPROBLEM:
 	case CURLE_SSL_ISSUER_ERROR:
-		return fail_request(h, r, result, REPO_REFUSED, why);
+		return fail_request(h, REPO_REFUSED, why);
 	case CURLE_WRITE_ERROR:
 	case CURLE_OUT_OF_MEMORY:
 	case CURLE_URL_MALFORMAT:
-		return fail_request(h, r, result, REPO_FAILED, over ? "the answer is larger than expected" : why);
+		return fail_request(h, REPO_FAILED, over ? "the answer is larger than expected" : why);
 	default:
-		return fail_request(h, r, result, REPO_UNAVAILABLE, why);
+		return fail_request(h, REPO_UNAVAILABLE, why);
 	}
 }
 
-/* How many seconds the server's clock is ahead of the time that we signed with. */
-static int64_t clock_skew_s(struct s3_http *h)
+/* How many seconds the server's clock is ahead of ours.  Returns false if the last response does not tell. */
+static bool find_skew(struct s3_http *h, int64_t *ahead_s)
 {
 	const char *date = client_headers_get(&h->head, "Date");
 	time_t t = date != NULL ? h->lib.getdate(date, NULL) : -1;
 
-	return t <= 0 ? 0 : (int64_t)t - (int64_t)(clock_wall_us() / 1000000) - h->ahead_s;
+	*ahead_s = (int64_t)t - (int64_t)(clock_wall_us() / 1000000);
+	return t > 0;
 }
 
 void s3_http_describe(struct s3_http *h, struct buf *out)
 {
-	const struct cred_key *key;
-	int64_t ahead_s = client_headers_get(&h->head, "Date") != NULL ? clock_skew_s(h) + h->ahead_s : 0;
+	int64_t ahead_s;
+	bool tells_time = find_skew(h, &ahead_s);
 
 	buf_fmt(out, "server %s%s, region %s\n", h->endpoint.server, h->endpoint.root, h->endpoint.region);
 	update_key(h, false);
-	key = h->key != NULL ? cred_first(h->key) : NULL;
-	if (key == NULL)
+	if (h->key == NULL)
 		buf_fmt(out, "no key: %s\n", h->key_why);
 	else
-		buf_fmt(out, "key %.*s (%.*s)\n", BYTES_ARG(key->id), BYTES_ARG(key->profile));
-	if (client_headers_get(&h->head, "Date") == NULL)
+		buf_fmt(out, "key %.*s (%.*s)\n", BYTES_ARG(cred_first(h->key)->id),
+		        BYTES_ARG(cred_first(h->key)->profile));
+	if (!tells_time)
 		buf_str(out, "no answer that tells the time\n");
-	else if (ahead_s >= -1 && ahead_s <= 1)
+	else if (llabs(ahead_s) <= 1)
 		buf_str(out, "clocks agree\n");
 	else
-		buf_fmt(out, "the server's clock is %lld s %s\n", (long long)(ahead_s < 0 ? -ahead_s : ahead_s),
-		        ahead_s < 0 ? "behind" : "ahead");
+		buf_fmt(out, "the server's clock is %lld s %s\n", llabs(ahead_s), ahead_s < 0 ? "behind" : "ahead");
 }
 
-/* The credentials may have expired, or our clock may be wrong. */
-static enum next classify_refusal(struct s3_http *h, const struct s3_http_request *r, const char *why,
-                                  enum repo_result *result)
+/* Our clock may be wrong, or the credentials may have expired. */
+static enum repo_result classify_refusal(struct s3_http *h, const char *why)
 {
-	int64_t ahead_s = clock_skew_s(h);
+	int64_t ahead_s;
 
-	fail_request(h, r, result, REPO_REFUSED, why);
-	if (ahead_s < SIGV4_CLOCK_WRONG_S && ahead_s > -SIGV4_CLOCK_WRONG_S)
-		return r->optional ? DONE : AGAIN_WITH_A_NEW_KEY;
-	h->ahead_s += ahead_s;
-	return AGAIN_BY_ITS_CLOCK;
+	if (find_skew(h, &ahead_s) && llabs(ahead_s - h->ahead_s) >= SIGV4_CLOCK_WRONG_S) {
+		h->ahead_s = ahead_s;
+		h->remedy = SERVER_CLOCK;
+	} else if (!h->request->optional) {
+		h->remedy = NEW_KEY;
+	}
+	return fail_request(h, REPO_REFUSED, why);
 }
 
 /* A redirect or a client error.  The bucket may be in another region. */
-static enum next classify_region(struct s3_http *h, const struct s3_http_request *r, const struct s3_xml_error *e,
-                                 const char *what, enum repo_result *result)
+static enum repo_result classify_region(struct s3_http *h, const struct s3_xml_error *e, const char *what)
 {
 	const char *told = client_headers_get(&h->head, "x-amz-bucket-region"),
 		   *region = told != NULL ? told : e->region;
-	char why[WHY_BYTES_MAX / 2 + 200];
+	char why[REPO_WHY_BYTES_MAX / 2];
 
 	if (region[0] != '\0' && strcmp(region, h->endpoint.region) != 0)
 		snprintf(why, sizeof why, "%.300s; the bucket is in the region %.64s, not %.64s", what, region,
@@ -393,9 +374,11 @@ static enum next classify_region(struct s3_http *h, const struct s3_http_request
 		snprintf(why, sizeof why, "%.300s; does the server want another region than %.64s?", what,
 		         h->endpoint.region);
 	else
-		return fail_request(h, r, result, REPO_FAILED, what);
-	fail_request(h, r, result, REPO_FAILED, why);
-	return s3_endpoint_change_region(&h->endpoint, region) ? AGAIN_IN_ITS_REGION : DONE;
+		return fail_request(h, REPO_FAILED, what);
+	fail_request(h, REPO_FAILED, why);
+	if (s3_endpoint_change_region(&h->endpoint, region))
+		h->remedy = OTHER_REGION;
+	return REPO_FAILED;
 }
 
 /*
@@ -413,57 +396,78 @@ static bool is_full(long status, const struct s3_xml_error *e)
 	        (strcasestr(e->code, "quota") != NULL || strstr(e->message, "quota is reached") != NULL));
 }
 
-static enum next classify_status(struct s3_http *h, const struct s3_http_request *r, long status,
-                                 enum repo_result *result)
+static enum repo_result classify_status(struct s3_http *h, long status, bool put)
 {
-	char why[WHY_BYTES_MAX / 2];
+	char why[REPO_WHY_BYTES_MAX / 2];
 	struct s3_xml_error e;
 
 	s3_xml_error(buf_view(&h->error), &e);
 	snprintf(why, sizeof why, "%ld %s%s%s", status, e.code[0] != '\0' ? e.code : "without S3's reason",
 	         e.message[0] != '\0' ? ": " : "", e.message);
 	if (status == 412)
-		return fail_request(h, r, result, REPO_EXISTS, why);
+		return fail_request(h, REPO_EXISTS, why);
+	if (status == 416)
+		return fail_request(h, REPO_DAMAGED, why);
 	if (strcmp(e.code, "InvalidObjectState") == 0)
-		return fail_request(h, r, result, REPO_COLD, why);
-	if (strcmp(r->method, "PUT") == 0 && is_full(status, &e))
-		return fail_request(h, r, result, REPO_FULL, why);
+		return fail_request(h, REPO_COLD, why);
+	if (put && is_full(status, &e)) {
+		h->repo->shared->full_as = status >= 500   ? REPO_UNAVAILABLE
+		                           : status == 403 ? REPO_REFUSED
+		                                           : REPO_FAILED;
+		return fail_request(h, REPO_FULL, why);
+	}
 	if (status == 404 && strcmp(e.code, "NoSuchBucket") == 0)
-		return fail_request(h, r, result, REPO_NO_BUCKET, why);
+		return fail_request(h, REPO_NO_BUCKET, why);
 	if (status == 404 && (strcmp(e.code, "NoSuchKey") == 0 || strcmp(e.code, "NoSuchVersion") == 0))
-		return fail_request(h, r, result, REPO_ABSENT, "no such object");
+		return fail_request(h, REPO_ABSENT, "no such object");
 	if (strcmp(e.code, "ExpiredToken") == 0 || strcmp(e.code, "InvalidToken") == 0 ||
 	    strcmp(e.code, "TokenRefreshRequired") == 0) {
 		snprintf(why, sizeof why,
 		         "%ld %s: the credentials have expired; ddb-archive(8) says which keys can be renewed", status,
 		         e.code);
-		fail_request(h, r, result, REPO_REFUSED, why);
-		return AGAIN_WITH_A_NEW_KEY;
+		h->remedy = NEW_KEY;
+		return fail_request(h, REPO_REFUSED, why);
 	}
 	if (status == 401 || status == 403)
-		return classify_refusal(h, r, why, result);
+		return classify_refusal(h, why);
 	if ((status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 ||
 	    strcmp(e.code, "RequestTimeout") == 0)
-		return fail_request(h, r, result, REPO_UNAVAILABLE, why);
-	return classify_region(h, r, &e, why, result);
+		return fail_request(h, REPO_UNAVAILABLE, why);
+	return classify_region(h, &e, why);
 }
 
 /* S3 sends the status 200 before it produces a listing, and may still fail. */
-static enum next classify_listing(struct s3_http *h, const struct s3_http_request *r, struct bytes list,
-                                  enum repo_result *result)
+static enum repo_result classify_listing(struct s3_http *h, struct bytes list)
 {
-	char why[WHY_BYTES_MAX / 2];
+	char why[REPO_WHY_BYTES_MAX / 2];
 	struct s3_xml_error e;
 
 	if (!s3_xml_error(list, &e))
-		return fail_request(h, r, result, REPO_UNAVAILABLE, "200, but the answer is not XML");
+		return fail_request(h, REPO_UNAVAILABLE, "200, but the answer is not XML");
 	snprintf(why, sizeof why, "200, but %s: %s", e.code, e.message);
-	return e.code[0] != '\0' ? fail_request(h, r, result, REPO_UNAVAILABLE, why) : DONE;
+	return e.code[0] != '\0' ? fail_request(h, REPO_UNAVAILABLE, why) : REPO_OK;
 }
 
-static void configure_curl(struct s3_http *h, const struct s3_http_request *r, struct answer *a, const char *url,
-                           struct curl_slist *headers, bool put)
+static enum repo_result classify(struct s3_http *h, CURLcode code, bool put)
 {
+	const char *marker = client_headers_get(&h->head, "x-amz-delete-marker");
+
+	if (code != CURLE_OK)
+		return classify_curl_error(h, code);
+	if (status_of(h) / 100 != 2)
+		return classify_status(h, status_of(h), put);
+	if (marker != NULL && strcmp(marker, "true") == 0)
+		h->repo->shared->is_versioned = true;
+	if (put && h->shared->encryption.n > 0 && client_headers_get(&h->head, "x-amz-server-side-encryption") == NULL)
+		h->repo->ignores_encryption = true;
+	return h->request->key[0] == '\0' ? classify_listing(h, buf_view(h->request->out)) : REPO_OK;
+}
+
+/* --- attempts */
+
+static void configure_curl(struct s3_http *h, const char *url, struct curl_slist *headers, bool put)
+{
+	const struct s3_http_request *r = h->request;
 	uint64_t silence_s = h->shared->retry_ms / 1000 + 1;
 	CURL *c = h->curl;
 
@@ -475,7 +479,7 @@ static void configure_curl(struct s3_http *h, const struct s3_http_request *r, s
 	h->lib.setopt(c, CURLOPT_HEADERFUNCTION, client_headers_add);
 	h->lib.setopt(c, CURLOPT_HEADERDATA, &h->head);
 	h->lib.setopt(c, CURLOPT_WRITEFUNCTION, on_body);
-	h->lib.setopt(c, CURLOPT_WRITEDATA, a);
+	h->lib.setopt(c, CURLOPT_WRITEDATA, h);
 	h->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS,
 	              (long)MIN(MAX(h->shared->retry_ms, CONNECT_MS_MIN), CONNECT_MS_MAX));
 	h->lib.setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
@@ -491,7 +495,7 @@ static void configure_curl(struct s3_http *h, const struct s3_http_request *r, s
 		 * libcurl silently resends a request if a reused connection closes without a response, although the
 		 * server may have stored the object.  That is harmless only if the PUT has no condition.
 		 */
-		if (!r->overwrites)
+		if (r->if_absent)
 			h->lib.setopt(c, CURLOPT_FRESH_CONNECT, 1L);
 	}
 	h->lib.setopt(c, CURLOPT_CUSTOMREQUEST, r->method);
@@ -504,104 +508,77 @@ static char *path_of(const struct s3_http *h, const char *key)
 
 	buf_fmt(&path, "%s/", h->endpoint.root);
 	sigv4_encode(&path, bytes_str(key), true);
-	buf_u8(&path, 0);
-	return (char *)path.p;
+	return buf_take_str(&path);
 }
 
-static enum next attempt(struct s3_http *h, const struct s3_http_request *r, const struct cred_key *key,
-                         struct buf *out, enum repo_result *result)
+static enum repo_result attempt(struct s3_http *h)
 {
+	const struct s3_http_request *r = h->request;
 	bool put = strcmp(r->method, "PUT") == 0;
 	char *path = path_of(h, r->key),
-	     *url = mem_fmt("%s%s%s%s", h->endpoint.server, path, r->query[0] != '\0' ? "?" : "", r->query);
-	struct curl_slist *headers = sign(h, r, key, path, put);
-	struct answer a = { .h = h, .out = out };
-	enum next next = DONE;
-	size_t n = out->n;
-	CURLcode code;
+	     *url = mem_fmt("%s%s%s%.*s", h->endpoint.server, path, r->query.n > 0 ? "?" : "", BYTES_ARG(r->query));
+	struct curl_slist *headers = sign(h, path, put);
+	enum repo_result result;
 
 	client_headers_fini(&h->head);
 	buf_clear(&h->error);
+	if (r->out != NULL)
+		buf_clear(r->out);
 	h->curl_error[0] = '\0';
-	configure_curl(h, r, &a, url, headers, put);
-	code = h->lib.perform(h->curl);
-	h->lib.getinfo(h->curl, CURLINFO_RESPONSE_CODE, &h->status);
-	*result = REPO_OK;
-	if (code != CURLE_OK)
-		next = classify_curl_error(h, r, code, out->over || h->head.bytes > CLIENT_HEADERS_BYTES_MAX, result);
-	else if (h->status / 100 != 2)
-		next = classify_status(h, r, h->status, result);
-	else if (r->key[0] == '\0')
-		next = classify_listing(h, r, out->n > n ? (struct bytes){ out->p + n, out->n - n } : BYTES_NONE,
-		                        result);
+	h->remedy = NO_REMEDY;
+	configure_curl(h, url, headers, put);
+	result = classify(h, h->lib.perform(h->curl), put);
 	h->lib.setopt(h->curl, CURLOPT_HTTPHEADER, NULL);
 	h->lib.free_all(headers);
 	free(path);
 	free(url);
-	return next;
+	return result;
 }
-
-/* --- attempts */
 
 /* There are no credentials, or none to replace those that were refused.  Report why. */
-static enum next fail_without_credentials(struct s3_http *h, bool refused, enum repo_result *result)
+static enum repo_result fail_without_credentials(struct s3_http *h, bool refused)
 {
-	size_t n = refused ? strlen(h->why) : 0;
-	enum provider_result trouble = h->key_result;
+	char *why = h->repo->why;
+	size_t n = refused ? strlen(why) : 0;
 
-	if (trouble == PROVIDER_OK)
-		return DONE;
-	snprintf(h->why + n, sizeof h->why - n, "%s%s", refused ? "; there is no new key: " : "", h->key_why);
-	*result = trouble == PROVIDER_UNAVAILABLE ? REPO_UNAVAILABLE : REPO_REFUSED;
-	return trouble == PROVIDER_UNAVAILABLE ? AGAIN : DONE;
+	if (h->key_result != PROVIDER_OK)
+		snprintf(why + n, REPO_WHY_BYTES_MAX - n, "%s%s", refused ? "; there is no new key: " : "", h->key_why);
+	return h->key_result == PROVIDER_UNAVAILABLE ? REPO_UNAVAILABLE : REPO_REFUSED;
 }
 
-/* Try each remedy at most once.  Returns DONE or AGAIN. */
-static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_request *r, struct buf *out,
-                                       enum repo_result *result)
+/* Try each remedy at most once. */
+static enum repo_result attempt_with_remedies(struct s3_http *h)
 {
-	unsigned tried = 0;
-	size_t n = out->n;
-
-	for (;;) {
-		enum next next;
+	for (unsigned tried = 1u << NO_REMEDY;; tried |= 1u << h->remedy) {
+		enum repo_result result;
 
 		update_key(h, false);
 		if (h->key == NULL)
-			return fail_without_credentials(h, false, result);
-		out->n = n;
-		next = attempt(h, r, cred_first(h->key), out, result);
-		if (next == DONE || next == AGAIN)
-			return next;
-		if (tried & 1u << next)
-			return DONE;
-		tried |= 1u << next;
-		if (next == AGAIN_WITH_A_NEW_KEY && !update_key(h, true))
-			return fail_without_credentials(h, true, result);
+			return fail_without_credentials(h, false);
+		result = attempt(h);
+		if (tried & 1u << h->remedy)
+			return result;
+		if (h->remedy == NEW_KEY && !update_key(h, true))
+			return fail_without_credentials(h, true);
 	}
 }
 
-enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, struct buf *out)
+enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r)
 {
-	enum repo_result result = REPO_REFUSED;
 	uint64_t end_ms = 0;
-	size_t n = out->n;
 
+	h->request = r;
 	for (uint64_t retries = 0;; retries++) {
-		uint64_t now, most_ms = wait_backoff(PAUSE_MS, PAUSE_MS_MAX, retries);
-		enum next next;
+		enum repo_result result;
+		uint64_t now;
 
 		limit_rate(h->shared, r->body.n);
-		out->n = n;
-		next = attempt_with_remedies(h, r, out, &result);
-		if (next == DONE)
-			break;
+		result = attempt_with_remedies(h);
 		now = clock_ms();
-		if (end_ms == 0)
+		if (retries == 0)
 			end_ms = now + h->shared->retry_ms;
-		if (now >= end_ms)
-			break;
-		wait_sleep_ms(wait_jitter(most_ms < end_ms - now ? most_ms : end_ms - now));
+		if (result != REPO_UNAVAILABLE || now >= end_ms)
+			return result;
+		wait_sleep_ms(wait_jitter(MIN(wait_backoff(PAUSE_MS, PAUSE_MS_MAX, retries), end_ms - now)));
 	}
-	return result;
 }

@@ -17,22 +17,19 @@
 
 #include "repo/repo.h"
 
-#define WRITE_LOCK_OBJECT "_tmp/once" /* not a valid name, so listings skip it */
+struct write_lock {
+	char *path; /* the lock file, which is created on demand; NULL: the writers share no file */
+	char *note; /* a file with the result of the last test; NULL: nothing is noted */
+	bool server_has_condition;
+};
 
-struct write_lock;
-
-/*
- * path: the lock file, which is created on demand; "": the writers share no file.
- * notes: as in repo_options.  server: a hash that tells the notes of different buckets apart.
- */
-struct write_lock *write_lock_new(const char *path, const char *notes, uint64_t server);
-void write_lock_free(struct write_lock *t);            /* NULL is fine */
-bool write_lock_is_shared(const struct write_lock *t); /* do the writers share a lock file? */
+/* server: a hash that tells the notes of different buckets apart. */
+void write_lock_init(struct write_lock *t, const struct repo_options *o, uint64_t server);
+void write_lock_fini(struct write_lock *t);
 
 /* Find out whether the server has conditional PUT.  This must succeed before the first put. */
-enum repo_result write_lock_test_server(struct write_lock *t, struct repo *r);
-void write_lock_forget_server(const struct write_lock *t); /* the next process tests it again */
-/* The put of struct repo_kind, on top of a driver whose put may overwrite. */
-enum repo_result write_lock_put(const struct write_lock *t, struct repo *r, const char *name, struct bytes data);
+enum repo_result write_lock_test_server(struct repo *r);
+/* The put of struct repo_kind with REPO_IF_ABSENT, on top of a driver whose put may overwrite. */
+enum repo_result write_lock_put(struct repo *r, const char *name, struct bytes data);
 
 #endif

@@ -20,10 +20,17 @@ static void put_version(uint64_t version, const struct bytes *items)
 	access_set_free(set);
 }
 
+static bool keep_first(void *first, const char *name, uint64_t bytes)
+{
+	(void)bytes;
+	*(char **)first = mem_str(name);
+	return false;
+}
+
 TEST(the_newest_counts_even_if_a_slow_writer_comes_later_or_it_is_damaged)
 {
 	struct access_object k;
-	char *first;
+	char *first = NULL;
 
 	bench_open();
 	CHECK(access_object_get(&bench, &k) == 0 && k.version == 0);
@@ -34,7 +41,8 @@ TEST(the_newest_counts_even_if_a_slow_writer_comes_later_or_it_is_damaged)
 	access_object_fini(&k);
 	CHECK(access_object_get(&bench, &k) == 0 && k.version == 6 && k.damaged);
 	access_object_fini(&k);
-	CHECK(access_object_delete_older(&bench, 5) == 0 && repo_first(bench.repo, bench.id, NULL, &first) == REPO_OK);
+	CHECK_INT(access_object_delete_older(&bench, 5), 0);
+	CHECK_INT(repo_list(bench.repo, bench.id, NULL, keep_first, &first), REPO_OK);
 	CHECK_STR(first, NAME(5));
 	free(first);
 	bench_close();

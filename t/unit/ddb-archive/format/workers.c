@@ -143,7 +143,7 @@ static int change(struct archive *own, size_t i, void *arg)
 TEST(the_fence_stops_the_changes_of_all_threads)
 {
 	char text[] = "c/fenced";
-	struct repo_options o = { .fence = "c/fenced", .check_encryption = true };
+	struct repo_options o = { .fence = "c/fenced", .folder = "c" };
 	struct buf why = { 0 };
 	char *url;
 

@@ -35,8 +35,7 @@ static bool holds(struct repo *r, const char *name, const char *text)
 	bool yes;
 
 	buf_str(&b, "before ");
-	yes = repo_get(r, name, &b) == REPO_OK && b.n == 7 + strlen(text) && memcmp(b.p, "before ", 7) == 0 &&
-	      memcmp(b.p + 7, text, strlen(text)) == 0;
+	yes = repo_get(r, name, &b) == REPO_OK && bytes_is(buf_view(&b), text);
 	buf_fini(&b);
 	return yes;
 }
@@ -48,7 +47,7 @@ static enum repo_result get(struct repo *r, const char *name)
 
 	buf_str(&b, "before");
 	result = repo_get(r, name, &b);
-	CHECK(result == REPO_OK || (b.n == 6 && !b.over));
+	CHECK(result == REPO_OK || (b.n == 0 && !b.over));
 	buf_fini(&b);
 	return result;
 }
@@ -142,6 +141,20 @@ TEST(an_object_is_written_once)
 	CHECK_INT(leftovers("once"), 0);
 	repo_close(r);
 	repo_close(other);
+}
+
+TEST(a_range_beyond_the_end_is_damage)
+{
+	struct repo *r = open_dir("range");
+	struct buf b = { 0 };
+
+	CHECK_INT(repo_put(r, "a", BYTES_LIT("0123")), REPO_OK);
+	CHECK_INT(repo_get_part(r, "a", 1, 3, &b), REPO_OK);
+	CHECK(bytes_is(buf_view(&b), "123"));
+	CHECK_INT(repo_get_part(r, "a", 0, 5, &b), REPO_DAMAGED);
+	CHECK_INT(b.n, 0);
+	buf_fini(&b);
+	repo_close(r);
 }
 
 TEST(a_name_is_no_directory_of_others)
@@ -474,6 +487,7 @@ static void test_a_fence_ends_all_changes(void)
 #define TESTS                                                                                                          \
 	X(names)                                                                                                       \
 	X(an_object_is_written_once)                                                                                   \
+	X(a_range_beyond_the_end_is_damage)                                                                            \
 	X(a_name_is_no_directory_of_others)                                                                            \
 	X(objects_have_a_largest_size)                                                                                 \
 	X(lists_are_in_order_of_bytes)                                                                                 \
