@@ -183,8 +183,7 @@ static enum repo_result store_legacy(struct committing *c, const struct folder_s
 	/* Without heartbeats, deleting the last record would leave an empty folder, which counts as vanished. */
 	if (h->serial == 0 && base->is_empty && next->manifest.changes.n > 0)
 		manifest_put(&next->manifest, &(struct manifest_row){ .key = "state/begun", .head = ITEM_EMPTY });
-	r = legacy_store(c->a, next->legacy, &next->manifest.changes, c->overwrites);
-	c->overwrites = r == REPO_EXISTS;
+	r = legacy_store(c->a, next->legacy, next->folder->heads, &next->manifest.changes, &c->overwrites);
 	next->is_empty = base->is_empty && h->serial == 0 && next->manifest.changes.n == 0;
 	row_list_fini(&next->manifest.changes);
 	if (r == REPO_OK)

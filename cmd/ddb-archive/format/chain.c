@@ -361,7 +361,7 @@ int chain_check(struct archive *a, struct chain *c)
 	int code = folder_info(a, &folder);
 
 	c->found = UINT64_MAX;
-	if (code != 0 || folder.is_legacy) /* there the segments count already */
+	if (code != 0 || (folder.is_legacy && c->snapshot == c->stored.snapshot)) /* there the segments count already */
 		return code;
 	for (size_t i = 0; i < c->staged.n; i++) {
 		const char *object = row_list_at(&c->staged, i).object;
@@ -371,7 +371,7 @@ int chain_check(struct archive *a, struct chain *c)
 			return CHAIN_OUTDATED;
 	}
 	code = load_end(a, c, &now);
-	c->found = now.next;
+	c->found = folder.is_legacy ? UINT64_MAX : now.next;
 	return code != 0 || continues(c, &now) ? code : CHAIN_OUTDATED;
 }
 

@@ -115,22 +115,53 @@ enum repo_result legacy_is_empty(struct archive *a, bool *is)
 	return r;
 }
 
-enum repo_result legacy_convert(struct archive *a, struct legacy_heads *heads, struct row_list *out)
+static enum repo_result read_tables(struct archive *a, struct legacy_heads *heads, struct buf *encoded,
+                                    struct row_list *out)
 {
 	struct legacy_tables *tables = legacy_tables_new();
+	enum repo_result r = legacy_tables_list(a, tables, heads, 0, out);
+
+	row_list_encode(out, encoded);
+	legacy_tables_release(tables);
+	return r;
+}
+
+/*
+ * A writer that has missed the rise of the level may still be at work.  It stores objects before the time that promises
+ * them, and raises a floor before it deletes objects.  So the listing fits the tables if they are the same before and
+ * after it.
+ */
+static enum repo_result list_all(struct archive *a, struct legacy_heads *heads, struct row_list *out)
+{
+	struct buf before = { 0 }, after = { 0 };
+	struct row_list again = { .n = 0 };
+	enum repo_result r = read_tables(a, heads, &before, out);
+
+	if (r == REPO_OK)
+		r = list_objects(a, &(struct legacy_query){ "", "", .heads = heads }, out);
+	if (r == REPO_OK)
+		r = read_tables(a, heads, &after, &again);
+	if (r == REPO_OK && !bytes_eq(buf_view(&before), buf_view(&after)))
+		r = REPO_EXISTS;
+	row_list_fini(&again);
+	buf_fini(&before);
+	buf_fini(&after);
+	return r;
+}
+
+enum repo_result legacy_convert(struct archive *a, struct legacy_heads *heads, struct row_list *out)
+{
 	bool is_empty;
 	enum repo_result r = legacy_is_empty(a, &is_empty);
 
-	/* The times are read first, so the listing has all the objects that they promise. */
-	if (r == REPO_OK && !is_empty && (r = legacy_tables_list(a, tables, heads, 0, out)) == REPO_OK)
-		r = legacy_list(a, &(struct legacy_query){ "", "", heads, tables }, out);
+	if (r == REPO_OK && !is_empty)
+		r = list_all(a, heads, out);
 	for (size_t i = 0; i < out->n; i++) {
 		struct manifest_row row = row_list_at(out, i);
 
 		if (row.head.n > 0 && row.object != NULL)
 			row_list_put(out, &(struct manifest_row){ .key = row.key, .head = row.head });
 	}
-	legacy_tables_release(tables);
 	return r;
 }
 
@@ -183,8 +214,8 @@ static bool is_stored_as_head(const char *key)
  * What a reader needs comes before what refers to it, and goes after that: definitions and the ends of snapshots, then
  * the markers of the tables, then the deletions.
  */
-enum repo_result legacy_store(struct archive *a, struct legacy_tables *tables, const struct row_list *changes,
-                              bool overwrite)
+enum repo_result legacy_store(struct archive *a, struct legacy_tables *tables, struct legacy_heads *heads,
+                              const struct row_list *changes, bool *overwrites)
 {
 	enum repo_result r = REPO_OK;
 
@@ -192,10 +223,11 @@ enum repo_result legacy_store(struct archive *a, struct legacy_tables *tables, c
 		struct manifest_row row = row_list_at(changes, i);
 
 		if (!row.is_deleted && row.head.n > 0 && is_stored_as_head(row.key))
-			r = legacy_objects_put(a, row.key, row.head, overwrite);
+			r = legacy_objects_put(a, row.key, row.head, *overwrites);
 	}
+	*overwrites = r == REPO_EXISTS;
 	if (r == REPO_OK)
-		r = legacy_markers_store(a, tables, changes);
+		r = legacy_markers_store(a, tables, heads, changes);
 	for (size_t i = 0; i < changes->n && r == REPO_OK; i++) {
 		struct manifest_row row = row_list_at(changes, i);
 

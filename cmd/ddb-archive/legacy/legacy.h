@@ -17,7 +17,10 @@ struct legacy_query {
 
 /* Add the rows to out.  Some rows that were not asked for may be among them. */
 enum repo_result legacy_list(struct archive *a, const struct legacy_query *q, struct row_list *out);
-/* All rows, for the first commit.  Those that have their heads need their small objects no more. */
+/*
+ * All rows, for the first commit.  Those that have their heads need their small objects no more.  REPO_EXISTS: another
+ * writer has changed the folder meanwhile.
+ */
 enum repo_result legacy_convert(struct archive *a, struct legacy_heads *heads, struct row_list *out);
 /*
  * The key for a manifest with these converted rows: that of the oldest definition or backup.  With the current key,
@@ -28,9 +31,10 @@ enum repo_result legacy_is_empty(struct archive *a, bool *is);
 
 /*
  * Store the changes of a commit.  Rows with a data object are skipped: upload_store and prune store and delete those.
- * REPO_EXISTS: another writer has stored one of the rows with another head.  With `overwrite` that one is replaced.
+ * REPO_EXISTS: the edits must run again, because they have missed what another writer has stored.  If that is the head
+ * of one of these rows, *overwrites is set, and the next call replaces it.
  */
-enum repo_result legacy_store(struct archive *a, struct legacy_tables *tables, const struct row_list *changes,
-                              bool overwrite);
+enum repo_result legacy_store(struct archive *a, struct legacy_tables *tables, struct legacy_heads *heads,
+                              const struct row_list *changes, bool *overwrites);
 
 #endif

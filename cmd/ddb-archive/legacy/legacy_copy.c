@@ -3,21 +3,20 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "format/inventory.h"
-#include "legacy/legacy_tables.h"
+#include "legacy/legacy_times.h"
 
 int legacy_copy_begin(struct legacy_copy *c)
 {
-	struct row_list reach = { .n = 0 };
-	enum repo_result r = legacy_tables_read_times(c->a, &reach);
+	struct legacy_times times;
+	enum repo_result r = legacy_times_read(c->a, &times);
 
-	c->rounds = reach.n;
-	c->is_suspect = r == REPO_OK && reach.n > 0 && row_list_at(&reach, reach.n - 1).head.n == 0;
+	c->rounds = times.objects.n;
+	c->is_suspect = times.is_unreadable;
 	if (c->is_suspect)
 		log_err("%s/%s needs a missing key, or is damaged: tables may be restored to earlier times than "
-		        "possible, and not to a common "
-		        "time",
-		        c->a->id, row_list_at(&reach, reach.n - 1).key);
-	row_list_fini(&reach);
+		        "possible, and not to a common time",
+		        c->a->id, row_list_at(&times.objects, c->rounds - 1).key);
+	legacy_times_fini(&times);
 	return r == REPO_OK ? 0 : archive_failed(c->a, c->a->id, r);
 }
 
@@ -57,8 +56,7 @@ int legacy_copy_check(struct legacy_copy *c, uint64_t table, bool is_continuous)
 		       "missing; if this is a copy, copy the folder reach again";
 	else if (c->rounds > 1 && !c->ignores_intents && coverage_merge_intents(&i.coverage).common < i.coverage.time)
 		sign = "records of unfinished transactions keep it from its latest time.  This repository seems to "
-		       "keep "
-		       "deleted objects, so they are probably obsolete; --inexact ignores them";
+		       "keep deleted objects, so they are probably obsolete; --inexact ignores them";
 	if (sign != NULL)
 		log_err("table %s: %s", i.name, sign);
 	c->is_suspect |= sign != NULL;

@@ -4,13 +4,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/clock.h"
 #include "base/mem.h"
-#include "base/timestamp.h"
 #include "data/attr.h"
+#include "legacy/legacy_times.h"
 #include "manifest/coverage.h"
 
 #define HEX "%016" PRIx64
+#define HEX_DIGITS 16
 
 /* --- the markers of one table ------------------------------------------------------------------------------------- */
 
@@ -59,8 +59,8 @@ static void add_loss_marker(struct row_list *out, const struct coverage *c, cons
 	add_marker(out, mem_fmt("loss/%014" PRIu64 "-%08" PRIx32 "/asked", r->from / 1000, (uint32_t)hash), &head);
 }
 
-/* The floor of format 1 is the end of the last gap.  The time of a followed table is in the shared object. */
-static void list_table_markers(const struct coverage *c, struct row_list *out)
+/* The floor of format 1 is the end of the last gap. */
+static void list_table_markers(const struct coverage *c, bool has_own_time, struct row_list *out)
 {
 	uint64_t floor = c->floor;
 
@@ -87,186 +87,219 @@ static void list_table_markers(const struct coverage *c, struct row_list *out)
 		add_marker(out, mem_fmt("dropped/" HEX "-" HEX, c->table, c->dropped), NULL);
 	if (floor > 0)
 		add_time_marker(out, c, "floor", floor);
-	if (c->time > 0 && !c->followed)
+	if (c->time > 0 && has_own_time)
 		add_time_marker(out, c, "reach", c->time);
 }
 
-/* Delete the markers with this prefix that are not wanted.  Concurrent writers leave several where one applies. */
-static enum repo_result delete_unwanted(struct archive *a, struct bytes prefix, const struct row_list *wanted)
+/* Delete the markers in `dir` that are not wanted, up to the last one that begins with `last`. */
+static enum repo_result delete_unwanted(struct archive *a, const char *dir, struct bytes last,
+                                        const struct row_list *wanted)
 {
-	char *dir = mem_copy(prefix.p, prefix.n);
 	struct row_list found = { .n = 0 };
 	enum repo_result r = legacy_objects_list(a, dir, "", &found);
 
-	for (size_t i = found.n; i > 0 && r == REPO_OK; i--)
-		if (!row_list_find(wanted, row_list_at(&found, i - 1).key, NULL))
-			r = legacy_objects_delete(a, row_list_at(&found, i - 1).key);
+	for (size_t i = found.n; i > 0 && r == REPO_OK; i--) {
+		const char *name = row_list_at(&found, i - 1).key;
+
+		if (strncmp(name, (const char *)last.p, last.n) <= 0 && !row_list_find(wanted, name, NULL))
+			r = legacy_objects_delete(a, name);
+	}
 	row_list_fini(&found);
+	return r;
+}
+
+/*
+ * Concurrent writers leave several times, floors and gaps where one applies.  So the earlier ones go with the marker.
+ * The later ones stay, because they are news, unless `all` is set.
+ */
+static enum repo_result delete_marker(struct archive *a, const char *name, bool all, const struct row_list *wanted)
+{
+	struct bytes whole = bytes_str(name);
+	size_t dir_length;
+	enum repo_result r;
+	char *dir;
+
+	if (bytes_starts(whole, BYTES_LIT("ahead/0000000000000000/"))) /* all tables share these */
+		return REPO_OK;
+	if (bytes_starts(whole, BYTES_LIT("gap/")))
+		dir_length = strlen("gap/") + HEX_DIGITS + 1;
+	else if (bytes_starts(whole, BYTES_LIT("t/")))
+		dir_length = whole.n - HEX_DIGITS;
+	else
+		return legacy_objects_delete(a, name);
+	dir = mem_copy(name, dir_length);
+	r = delete_unwanted(a, dir, (struct bytes){ whole.p, all ? dir_length : dir_length + HEX_DIGITS }, wanted);
 	free(dir);
 	return r;
 }
 
-static enum repo_result delete_marker(struct archive *a, const char *name, const struct row_list *wanted)
-{
-	struct bytes whole = bytes_str(name);
+struct table_change {
+	struct coverage old, now;
+	struct manifest_row row;
+};
 
-	if (bytes_starts(whole, BYTES_LIT("ahead/0000000000000000/"))) /* all tables share these */
-		return REPO_OK;
-	if (bytes_starts(whole, BYTES_LIT("gap/"))) /* all that have its table and floor */
-		return delete_unwanted(a, (struct bytes){ whole.p, strlen("gap/") + 2 * 17 }, wanted);
-	return legacy_objects_delete(a, name);
+static bool goes_back(const struct table_change *x)
+{
+	return x->now.time < x->old.time || x->row.is_deleted;
 }
 
-/* The restorable time is stored before the floor, which earlier versions rely on. */
-static enum repo_result store_table(struct archive *a, const struct coverage *old, const struct coverage *now,
-                                    bool is_deleted)
+/*
+ * The restorable time is stored before the floor, which earlier versions rely on.  The time of a followed table is in
+ * the shared object.  But its first one gets a marker, too, because a concurrent writer may leave the table out there.
+ */
+static enum repo_result store_table(struct archive *a, const struct table_change *x)
 {
-	char *reach = mem_fmt("t/" HEX "/reach/", now->table), *floor = mem_fmt("t/" HEX "/floor/", now->table);
 	struct row_list had = { .n = 0 }, wanted = { .n = 0 };
 	enum repo_result r = REPO_OK;
 
-	list_table_markers(old, &had);
-	list_table_markers(now, &wanted);
-	for (size_t i = wanted.n; i > 0 && (r == REPO_OK || r == REPO_EXISTS); i--)
-		if (!row_list_find(&had, row_list_at(&wanted, i - 1).key, NULL))
-			r = legacy_objects_put(a, row_list_at(&wanted, i - 1).key, row_list_at(&wanted, i - 1).head,
-			                       false);
-	r = r == REPO_EXISTS ? REPO_OK : r;
+	list_table_markers(&x->old, !x->old.followed || goes_back(x), &had);
+	list_table_markers(&x->now, !x->old.followed || !x->now.followed, &wanted);
+	if (x->row.is_deleted) { /* the row of an expired table does not show these */
+		add_time_marker(&had, &x->old, "floor", 0);
+		add_time_marker(&had, &x->old, "reach", 0);
+	}
+	for (size_t i = wanted.n; i > 0 && r == REPO_OK; i--) {
+		struct manifest_row marker = row_list_at(&wanted, i - 1);
+
+		if (!row_list_find(&had, marker.key, NULL) &&
+		    (r = legacy_objects_put(a, marker.key, marker.head, false)) == REPO_EXISTS)
+			r = REPO_OK;
+	}
 	for (size_t i = 0; i < had.n && r == REPO_OK; i++)
 		if (!row_list_find(&wanted, row_list_at(&had, i).key, NULL))
-			r = delete_marker(a, row_list_at(&had, i).key, &wanted);
-	if (r == REPO_OK && (is_deleted || now->time < old->time))
-		r = delete_unwanted(a, bytes_str(reach), &wanted);
-	if (r == REPO_OK && is_deleted)
-		r = delete_unwanted(a, bytes_str(floor), &wanted);
+			r = delete_marker(a, row_list_at(&had, i).key, goes_back(x), &wanted);
 	row_list_fini(&had);
 	row_list_fini(&wanted);
-	free(reach);
-	free(floor);
 	return r;
 }
 
 /* --- the shared times --------------------------------------------------------------------------------------------- */
 
-struct table_change {
-	struct coverage old, now;
-	bool is_deleted;
-};
-
 static bool changes_shared_time(const struct table_change *x)
 {
-	return x->old.followed != x->now.followed || (x->now.followed && x->now.time != x->old.time) ||
-	       x->now.time < x->old.time;
+	return x->old.followed != x->now.followed || (x->now.followed && x->now.time != x->old.time) || goes_back(x);
 }
 
-static int by_table(const void *table, const void *change)
+/* Another writer may have stored a later time since the edit has read the row.  Only an edit that lowers it does so. */
+static void change_shared_time(struct legacy_times *times, const struct table_change *x)
 {
-	return mem_order_u64(table, &((const struct table_change *)change)->now.table);
+	struct legacy_time *e = legacy_times_find(times, x->now.table);
+
+	if (e == NULL) {
+		MEM_PUSH(times->v, times->n, (struct legacy_time){ .table = x->now.table });
+		e = &times->v[times->n - 1];
+	}
+	if (x->now.time >= e->time || goes_back(x)) {
+		e->time = x->now.time;
+		e->slots = x->now.slots;
+	}
+	if (x->now.followed != x->old.followed)
+		e->followed = x->now.followed;
 }
 
-/* Returns the latest time of a followed table. */
-static uint64_t build_times(struct item_build *b, struct bytes before, const struct table_change *v, size_t n)
-{
-	uint64_t latest = 0;
-	struct value one;
-
-	item_build_item(b);
-	attr_put_open(b, "Tables", ITEM_L);
-	for (struct item_iter it = attr_iter(before, "Tables"); item_next_value(&it, &one);) {
-		const struct table_change *x = bsearch(&(uint64_t){ attr_number(one.body, "Table") }, v, n, sizeof *v,
-		                                       by_table);
-
-		if (x == NULL || !changes_shared_time(x))
-			item_build_raw(b, one.raw);
-	}
-	for (const struct table_change *x = v; x < v + n; x++) {
-		if (!changes_shared_time(x) || x->now.time == 0)
-			continue;
-		item_build_open(b, ITEM_M);
-		attr_put_u64(b, "Table", x->now.table);
-		attr_put_u64(b, "Time", x->now.time);
-		attr_put_u64(b, "Slots", x->now.slots);
-		attr_put_bool(b, "Followed", x->now.followed);
-		item_build_close(b);
-		latest = MAX(latest, x->now.followed ? x->now.time : 0);
-	}
-	item_build_close(b);
-	item_build_close(b);
-	return latest;
-}
-
-/*
- * The name tells when the cluster last wrote, so it is no earlier than the times.  It outbids the previous name, unless
- * that stems from a clock that was far ahead; such a name hides the new object only until it is deleted here.
- */
 static enum repo_result store_shared_times(struct archive *a, const struct table_change *v, size_t n)
 {
-	struct row_list old = { .n = 0 };
-	enum repo_result r = legacy_tables_read_times(a, &old);
-	struct bytes before = old.n > 0 ? row_list_at(&old, old.n - 1).head : BYTES_NONE;
-	struct item_build head;
-	uint64_t time, taken;
-	char *name;
+	struct legacy_times times;
+	enum repo_result r = legacy_times_read(a, &times);
 
-	item_build_init(&head);
-	time = build_times(&head, before.n > 0 ? before : ITEM_EMPTY, v, n);
-	time = MAX(time, clock_wall_us());
-	for (size_t i = 0; i < old.n; i++)
-		if (archive_match(row_list_at(&old, i).key, "reach/#", &taken) && !timestamp_is_ahead(taken, time))
-			time = MAX(time, taken);
-	name = mem_fmt("reach/" HEX, time + 1);
+	for (const struct table_change *x = v; x < v + n; x++)
+		if (changes_shared_time(x))
+			change_shared_time(&times, x);
 	if (r == REPO_OK)
-		r = legacy_objects_put(a, name, item_build_view(&head), false);
-	for (size_t i = 0; i < old.n && r == REPO_OK; i++)
-		r = legacy_objects_delete(a, row_list_at(&old, i).key);
-	item_build_fini(&head);
-	row_list_fini(&old);
-	free(name);
+		r = legacy_times_store(a, &times);
+	legacy_times_fini(&times);
 	return r;
 }
 
 /* --- all changes -------------------------------------------------------------------------------------------------- */
 
-static struct table_change change_of(struct legacy_tables *t, const struct manifest_row *row, uint64_t table)
+static void read_row(struct legacy_tables *t, const char *key, uint64_t table, struct coverage *out)
 {
-	struct table_change x = { .old.table = table, .now.table = table, .is_deleted = row->is_deleted };
-	struct manifest_row old;
+	struct manifest_row row;
 
+	*out = (struct coverage){ .table = table };
 	pthread_mutex_lock(&t->lock);
-	if (row_list_find(&t->rows, row->key, &old) && !old.is_deleted)
-		coverage_decode(old.head, &x.old);
+	if (row_list_find(&t->rows, key, &row) && !row.is_deleted)
+		coverage_decode(row.head, out);
 	pthread_mutex_unlock(&t->lock);
-	if (!row->is_deleted)
-		coverage_decode(row->head, &x.now);
-	return x;
 }
 
-enum repo_result legacy_markers_store(struct archive *a, struct legacy_tables *t, const struct row_list *changes)
+static void note_row(struct legacy_tables *t, const struct manifest_row *row)
 {
-	size_t first = row_list_seek(changes, COVERAGE_DIR), n = 0;
-	struct table_change *v = NULL;
+	pthread_mutex_lock(&t->lock);
+	row_list_put(&t->rows, row);
+	pthread_mutex_unlock(&t->lock);
+}
+
+static bool has_same_periods(const struct coverage *x, const struct coverage *y)
+{
+	bool is_same = x->floor == y->floor && x->ranges == y->ranges;
+
+	for (size_t i = 0; i < x->ranges && is_same; i++)
+		is_same = x->range[i].from == y->range[i].from && x->range[i].to == y->range[i].to &&
+		          x->range[i].acknowledged == y->range[i].acknowledged;
+	return is_same;
+}
+
+/*
+ * Times and intents may be stored in any order.  But the markers of floors and gaps refer to each other, so an edit
+ * that changes them must have seen the present ones.  If it has not, t gets those, and the result is REPO_EXISTS.
+ */
+static enum repo_result check_periods(struct archive *a, struct legacy_tables *t, struct legacy_heads *heads,
+                                      const struct table_change *v, size_t n)
+{
+	struct legacy_tables *fresh = legacy_tables_new();
+	struct row_list rows = { .n = 0 };
 	enum repo_result r = REPO_OK;
-	bool shares = false;
-	uint64_t table;
+	bool is_outdated = false;
 
-	while (first + n < changes->n && archive_match(row_list_at(changes, first + n).key, COVERAGE_DIR "#", &table)) {
-		struct manifest_row row = row_list_at(changes, first + n);
+	for (const struct table_change *x = v; x < v + n && r == REPO_OK; x++) {
+		struct manifest_row row = { x->row.key, .is_deleted = true };
+		struct coverage found;
 
-		MEM_PUSH(v, n, change_of(t, &row, table));
-		shares |= changes_shared_time(&v[n - 1]);
-	}
-	if (shares)
-		r = store_shared_times(a, v, n);
-	for (size_t i = 0; i < n; i++) {
-		struct manifest_row row = row_list_at(changes, first + i);
-
-		if (r == REPO_OK && (r = store_table(a, &v[i].old, &v[i].now, v[i].is_deleted)) == REPO_OK) {
-			pthread_mutex_lock(&t->lock);
-			row_list_put(&t->rows, &row);
-			pthread_mutex_unlock(&t->lock);
+		if (has_same_periods(&x->old, &x->now))
+			continue;
+		r = legacy_tables_list(a, fresh, heads, n > 1 ? 0 : x->now.table, &rows);
+		read_row(fresh, row.key, x->now.table, &found);
+		if (r == REPO_OK && !has_same_periods(&x->old, &found)) {
+			row_list_find(&rows, row.key, &row);
+			note_row(t, &row);
+			is_outdated = true;
 		}
-		coverage_fini(&v[i].old);
-		coverage_fini(&v[i].now);
+		coverage_fini(&found);
+	}
+	row_list_fini(&rows);
+	legacy_tables_release(fresh);
+	return r == REPO_OK && is_outdated ? REPO_EXISTS : r;
+}
+
+enum repo_result legacy_markers_store(struct archive *a, struct legacy_tables *t, struct legacy_heads *heads,
+                                      const struct row_list *changes)
+{
+	struct table_change *v = NULL;
+	enum repo_result r;
+	bool shares = false;
+	size_t n = 0;
+
+	for (size_t i = row_list_seek(changes, COVERAGE_DIR); i < changes->n; i++) {
+		struct table_change x = { .row = row_list_at(changes, i) };
+
+		if (!archive_match(x.row.key, COVERAGE_DIR "#", &x.now.table))
+			break;
+		read_row(t, x.row.key, x.now.table, &x.old);
+		if (!x.row.is_deleted)
+			coverage_decode(x.row.head, &x.now);
+		shares |= changes_shared_time(&x);
+		MEM_PUSH(v, n, x);
+	}
+	r = check_periods(a, t, heads, v, n);
+	if (r == REPO_OK && shares)
+		r = store_shared_times(a, v, n);
+	for (struct table_change *x = v; x < v + n; x++) {
+		if (r == REPO_OK && (r = store_table(a, x)) == REPO_OK)
+			note_row(t, &x->row);
+		coverage_fini(&x->old);
+		coverage_fini(&x->now);
 	}
 	free(v);
 	return r;

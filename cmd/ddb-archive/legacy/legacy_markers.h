@@ -8,7 +8,11 @@
 
 #include "legacy/legacy_tables.h"
 
-/* Store those of the changes that are rows of tables, and enter them in t. */
-enum repo_result legacy_markers_store(struct archive *a, struct legacy_tables *t, const struct row_list *changes);
+/*
+ * Store those of the changes that are rows of tables, and enter them in t.  REPO_EXISTS: another writer has changed the
+ * floor or the ranges of such a table.  Nothing is stored then, and t has that writer's row.
+ */
+enum repo_result legacy_markers_store(struct archive *a, struct legacy_tables *t, struct legacy_heads *heads,
+                                      const struct row_list *changes);
 
 #endif

@@ -5,12 +5,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "legacy/legacy_times.h"
 #include "manifest/coverage.h"
 
-#define READS_MAX 16                       /* a writer may replace the object between the listing and the get */
 #define NOTICE_US (60 * UINT64_C(1000000)) /* a dropped table may have lived so long after its last round */
 #define REPLACED_MAX 12 /* writers leave four heartbeats and one object chains/TIME, and a few more if they die */
 #define SURVEY_PAGE 1000
@@ -42,29 +41,6 @@ void legacy_tables_release(struct legacy_tables *t)
 }
 
 /* --- listing the markers ------------------------------------------------------------------------------------------ */
-
-enum repo_result legacy_tables_read_times(struct archive *a, struct row_list *out)
-{
-	enum repo_result r = REPO_ABSENT;
-	struct buf head = { 0 };
-
-	for (unsigned i = 0; i < READS_MAX && r == REPO_ABSENT; i++) {
-		struct manifest_row last;
-
-		row_list_fini(out);
-		if ((r = legacy_objects_list(a, "reach/", "", out)) != REPO_OK || out->n == 0)
-			break;
-		last = row_list_at(out, out->n - 1);
-		r = legacy_objects_read_head(a, &last, &head);
-		last.head = buf_view(&head);
-		row_list_put(out, &last);
-	}
-	buf_fini(&head);
-	if (r != REPO_DAMAGED && (r != REPO_NO_KEY || strcmp(a->id, a->timeline) == 0))
-		return r;
-	log_warn("%s; the latest times of that folder may be left out", repo_why(a->repo));
-	return REPO_OK;
-}
 
 static enum repo_result survey_table(struct archive *a, uint64_t table, struct row_list *markers)
 {
@@ -215,50 +191,43 @@ static void add_own_marker(struct conversion *x, const struct manifest_row *m)
 	}
 }
 
-static void add_time(struct conversion *x, struct bytes times)
+/* The period after the first so many gaps begins at this time.  The table has no other ranges yet. */
+static void begin_period(struct coverage *c, size_t gaps, uint64_t floor)
 {
-	struct value v;
+	uint64_t *begins = gaps > 0 ? &c->range[gaps - 1].to : &c->floor;
 
-	for (struct item_iter it = attr_iter(times, "Tables"); item_next_value(&it, &v);)
-		if (v.tag == ITEM_M && attr_number(v.body, "Table") == x->c.table) {
-			x->c.time = attr_number(v.body, "Time");
-			x->c.slots = attr_number(v.body, "Slots");
-			x->c.followed = x->exists = attr_is(v.body, "Followed", ITEM_TRUE);
-			x->is_released = !x->c.followed;
-		}
+	*begins = *begins == COVERAGE_OPEN ? MAX(floor, c->range[gaps - 1].from + 1) : MAX(floor, *begins);
 }
 
 /*
- * A gap's marker has the period before it, and so tells where the previous gap ends.  Several partitions may have left
- * markers with the same floor; the first, which ends earliest, applies.
+ * A gap's marker has the period before it, and so tells where the previous gap ends.  The table's floor tells that of
+ * the last gap.  A gap may have several markers: those of other partitions, and those that prune is replacing.  Then
+ * the period is the shortest that they allow.
  */
-static void add_gaps(struct conversion *x, const struct row_list *markers)
+static void add_periods(struct conversion *x, const struct row_list *markers)
 {
-	char *prefix = mem_fmt("gap/%016" PRIx64, x->c.table);
-	struct coverage_range gap = { .kind = COVERAGE_GAP };
-	uint64_t n[ARCHIVE_MATCH_MAX], floor = 0;
+	struct coverage *c = &x->c;
+	char *prefix = mem_fmt("gap/%016" PRIx64, c->table);
+	uint64_t n[ARCHIVE_MATCH_MAX], floor = 0, from = 0;
 
 	for (size_t i = row_list_seek(markers, prefix); i < markers->n; i++) {
 		const char *key = row_list_at(markers, i).key;
 		bool acknowledged = archive_match(key, "gap/#-#-#-ack", n);
 
-		if (!bytes_starts(bytes_str(key), bytes_str(prefix)))
+		if ((!acknowledged && !archive_match(key, "gap/#-#-#", n)) || n[0] != c->table)
 			break;
-		if (!acknowledged)
-			archive_match(key, "gap/#-#-#", n);
-		if (n[1] != floor) {
-			coverage_close(&x->c, COVERAGE_GAP, n[1]);
-			gap = (struct coverage_range){ COVERAGE_GAP, MAX(n[1], n[2]), .to = COVERAGE_OPEN };
-			x->c.floor = floor == 0 ? n[1] : x->c.floor;
-			floor = n[1];
+		if (c->ranges == 0 || n[1] > from) {
+			from = MAX(n[1], n[2]);
+			coverage_exclude(c, &(struct coverage_range){ COVERAGE_GAP, from, .to = COVERAGE_OPEN });
 		}
-		gap.acknowledged |= acknowledged;
-		coverage_exclude(&x->c, &gap);
+		floor = n[1];
+		begin_period(c, c->ranges - 1, floor);
+		c->range[c->ranges - 1].acknowledged |= acknowledged;
 	}
-	if (floor == 0)
-		x->c.floor = x->floor;
-	else if (x->floor > floor)
-		coverage_close(&x->c, COVERAGE_GAP, x->floor);
+	if (c->ranges == 0 || x->floor > from || (x->floor > floor && c->time > from))
+		begin_period(c, c->ranges, x->floor);
+	else
+		begin_period(c, c->ranges - 1, x->floor);
 	free(prefix);
 }
 
@@ -309,13 +278,20 @@ static void conclude(struct conversion *x, const struct row_list *markers)
 	x->c.intents = kept;
 }
 
-static void convert_table(uint64_t table, struct bytes times, const struct row_list *markers, struct row_list *out)
+static void convert_table(uint64_t table, const struct legacy_times *times, const struct row_list *markers,
+                          struct row_list *out)
 {
+	const struct legacy_time *shared = legacy_times_find(times, table);
 	char *dir = mem_fmt("t/%016" PRIx64 "/", table), *key = mem_fmt(COVERAGE_KEY, table);
 	struct conversion x = { .c.table = table };
 	struct buf head = { 0 };
 
-	add_time(&x, times);
+	if (shared != NULL) {
+		x.c.time = shared->time;
+		x.c.slots = shared->slots;
+		x.c.followed = x.exists = shared->followed;
+		x.is_released = !shared->followed;
+	}
 	for (size_t i = row_list_seek(markers, dir); i < markers->n; i++) {
 		struct manifest_row m = row_list_at(markers, i);
 
@@ -323,7 +299,7 @@ static void convert_table(uint64_t table, struct bytes times, const struct row_l
 			break;
 		add_own_marker(&x, &m);
 	}
-	add_gaps(&x, markers);
+	add_periods(&x, markers);
 	for (size_t i = 0, end = row_list_seek(markers, "t/"); i < end; i++) {
 		struct manifest_row m = row_list_at(markers, i);
 
@@ -345,37 +321,37 @@ static void convert_table(uint64_t table, struct bytes times, const struct row_l
 	free(dir);
 }
 
-static void convert_all(struct bytes times, const struct row_list *markers, struct row_list *out)
+static void convert_all(const struct legacy_times *times, const struct row_list *markers, struct row_list *out)
 {
-	uint64_t table, last = 0;
-	struct value v;
+	uint64_t last = 0;
 
-	for (size_t i = row_list_seek(markers, "t/"); i < markers->n; i++)
-		if (archive_numbers(row_list_at(markers, i).key + strlen("t/"), (uint64_t *const[]){ &table }, 1) !=
-		            NULL &&
-		    table != last)
+	for (size_t i = row_list_seek(markers, "t/"); i < markers->n; i++) {
+		uint64_t table = strtoull(row_list_at(markers, i).key + strlen("t/"), NULL, 16);
+
+		if (table != last)
 			convert_table(last = table, times, markers, out);
-	for (struct item_iter it = attr_iter(times, "Tables"); item_next_value(&it, &v);)
-		if (v.tag == ITEM_M && attr_is(v.body, "Followed", ITEM_TRUE) && attr_number(v.body, "Table") > 0)
-			convert_table(attr_number(v.body, "Table"), times, markers, out);
+	}
+	for (const struct legacy_time *e = times->v; e < times->v + times->n; e++)
+		if (e->followed)
+			convert_table(e->table, times, markers, out);
 }
 
 /* The times are read first, so the listing has all the intents that limit them.  Called with t->lock. */
 static enum repo_result convert_tables(struct archive *a, struct legacy_tables *t, struct legacy_heads *heads,
                                        uint64_t table)
 {
-	struct row_list reach = { .n = 0 }, markers = { .n = 0 };
-	enum repo_result r = legacy_tables_read_times(a, &reach);
-	struct bytes times = reach.n > 0 ? row_list_at(&reach, reach.n - 1).head : BYTES_NONE;
+	struct row_list markers = { .n = 0 };
+	struct legacy_times times;
+	enum repo_result r = legacy_times_read(a, &times);
 
 	if (r == REPO_OK)
 		r = list_markers(a, heads, table, &markers);
 	if (r == REPO_OK && table > 0)
-		convert_table(table, times.n > 0 ? times : ITEM_EMPTY, &markers, &t->rows);
+		convert_table(table, &times, &markers, &t->rows);
 	else if (r == REPO_OK)
-		convert_all(times.n > 0 ? times : ITEM_EMPTY, &markers, &t->rows);
+		convert_all(&times, &markers, &t->rows);
 	t->has_all = r == REPO_OK && table == 0;
-	row_list_fini(&reach);
+	legacy_times_fini(&times);
 	row_list_fini(&markers);
 	return r;
 }

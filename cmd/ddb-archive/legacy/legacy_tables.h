@@ -29,7 +29,4 @@ enum repo_result legacy_tables_list(struct archive *a, struct legacy_tables *t, 
  */
 enum repo_result legacy_tables_find_damage(struct archive *a, uint64_t table, struct row_list *out);
 
-/* The objects reach/TIME, which have the times of the followed tables.  Only the last counts, and has its head. */
-enum repo_result legacy_tables_read_times(struct archive *a, struct row_list *out);
-
 #endif

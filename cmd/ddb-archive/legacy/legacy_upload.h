@@ -6,7 +6,8 @@
 
 /*
  * In format 1 this replaces a damaged object of the same name.  The result is also DDB_EXIT_BUSY if the name was free
- * only because an earlier version has merged that segment.  With a manifest this is just upload_store.
+ * only because an earlier version has merged that segment, or if a later name exists.
+ * With a manifest this is just upload_store.
  */
 int legacy_upload_store(struct archive *a, const struct upload *u, struct row_list *staged);
 

@@ -3,6 +3,8 @@
 
 #include "base/prng.h"
 #include "cmd/ddb-archive/folder/tables.h"
+#include "cmd/ddb-archive/legacy/legacy_times.h"
+#include "cmd/ddb-archive/legacy/legacy_upload.h"
 
 #define OLD_LEVEL 10
 #define NEW_LEVEL 11
@@ -165,6 +167,156 @@ TEST(a_row_of_a_table_reads_back_as_it_was_written)
 	}
 }
 
+/* --- concurrent writers */
+
+/* A process that has read the table's row, and commits later. */
+static struct archive stalled_process(void)
+{
+	struct archive a = process_begin(OLD_LEVEL);
+	struct coverage c;
+
+	CHECK_INT(tables_get(&a, TABLE, &c), 0);
+	coverage_fini(&c);
+	return a;
+}
+
+/* What a round does with the floor and the time of *confirmed. */
+static int confirm_time(struct archive *a, void *confirmed)
+{
+	const struct coverage *wanted = confirmed;
+	struct coverage c;
+	int code = tables_get(a, TABLE, &c);
+
+	c.time = c.time > wanted->time ? c.time : wanted->time;
+	c.floor = c.floor > 0 ? c.floor : wanted->floor;
+	c.followed = true;
+	if (code == 0)
+		code = tables_put(a, &c);
+	coverage_fini(&c);
+	return code;
+}
+
+static void confirm_in_new_process(uint64_t floor, uint64_t time)
+{
+	struct archive a = process_begin(OLD_LEVEL);
+
+	CHECK_INT(folder_commit(&a, confirm_time, &(struct coverage){ .floor = floor, .time = time }), 0);
+	process_end(&a);
+}
+
+static bool has_period(uint64_t floor, uint64_t time)
+{
+	struct coverage c = table_as_read();
+	bool has = c.floor == floor && c.time == time && c.ranges == 0;
+
+	coverage_fini(&c);
+	return has;
+}
+
+TEST(a_stalled_writer_neither_lowers_the_time_nor_moves_the_floor)
+{
+	struct archive first, second;
+
+	bench_open();
+	put_objects(TABLE_DIR "def/" HEX(01));
+	first = stalled_process();
+	confirm_in_new_process(100, 200);
+	second = stalled_process();
+	confirm_in_new_process(100, 900);
+	CHECK_INT(folder_commit(&second, confirm_time, &(struct coverage){ .time = 300 }), 0);
+	CHECK(has_period(100, 900));
+	CHECK_INT(folder_commit(&first, confirm_time, &(struct coverage){ .floor = 150, .time = 400 }), 0);
+	CHECK(has_period(100, 900));
+	process_end(&first);
+	process_end(&second);
+	bench_close();
+}
+
+TEST(of_two_shared_objects_that_were_written_at_once_the_later_time_applies)
+{
+	struct archive a;
+	struct legacy_times slow;
+
+	bench_open();
+	put_objects(TABLE_DIR "def/" HEX(01));
+	confirm_in_new_process(100, 200);
+	a = process_begin(OLD_LEVEL);
+	CHECK_INT(legacy_times_read(&a, &slow), REPO_OK);
+	confirm_in_new_process(100, 900);
+	slow.read_at += 2000000; /* its clock is ahead, so its object gets the higher name */
+	slow.v[0].time = 300;
+	CHECK_INT(legacy_times_store(&a, &slow), REPO_OK);
+	CHECK_INT(in_folder("test $(ls reach | wc -l) = 2"), 0);
+	CHECK(has_period(100, 900));
+	confirm_in_new_process(100, 901);
+	CHECK_INT(in_folder("test $(ls reach | wc -l) = 1"), 0);
+	legacy_times_fini(&slow);
+	process_end(&a);
+	bench_close();
+}
+
+TEST(a_floor_that_prune_has_raised_does_not_end_a_later_gap)
+{
+	struct coverage c;
+
+	bench_open();
+	put_objects(TABLE_DIR "floor/" HEX(30) " " TABLE_DIR "reach/" HEX(60) " gap/" HEX(05) "-" HEX(10) "-" HEX(60));
+	for (unsigned i = 0; i < 2; i++) {
+		c = table_as_read();
+		CHECK(c.floor == 0x30 && c.ranges == 1 && c.range[0].from == 0x60 && c.range[0].to == COVERAGE_OPEN);
+		coverage_fini(&c);
+		put_objects("gap/" HEX(05) "-" HEX(30) "-" HEX(60));
+	}
+	bench_close();
+}
+
+static int delete_table(struct archive *a, void *arg)
+{
+	int code = rows_delete_all(a, TABLE_DIR);
+
+	(void)arg;
+	return code == 0 ? tables_delete(a, TABLE) : code;
+}
+
+TEST(an_expired_table_is_deleted_with_all_its_markers)
+{
+	struct archive a;
+
+	bench_open();
+	put_objects(TABLE_DIR "def/" HEX(01) " " TABLE_DIR "floor/" HEX(10) " " TABLE_DIR "floor/" HEX(20) " " TABLE_DIR "reach/" HEX(60) " "
+	            TABLE_DIR "pruned/" HEX(70) " dropped/" HEX(05) "-" HEX(61));
+	a = process_begin(OLD_LEVEL);
+	CHECK_INT(folder_commit(&a, delete_table, NULL), 0);
+	CHECK_INT(in_folder("test -z \"$(find . -type f ! -path './reach/*')\""), 0);
+	process_end(&a);
+	bench_close();
+}
+
+TEST(a_writer_does_not_go_on_after_a_segment_within_which_another_begins)
+{
+	struct row_list staged = { .n = 0 };
+	struct upload u = { GROUP_DIR "log/" HEX(03), ITEM_EMPTY, .key_id = 0 };
+	struct buf raw = { 0 };
+	struct archive a;
+
+	bench_open();
+	put_objects(GROUP_DIR "log/" HEX(05));
+	a = process_begin(OLD_LEVEL);
+	object_wrap(OBJECT_ZLIB, ITEM_EMPTY, BYTES_NONE, &raw);
+	u.raw = buf_view(&raw);
+	CHECK_INT(legacy_upload_store(&a, &u, &staged), DDB_EXIT_BUSY);
+	CHECK_INT(staged.n, 0);
+	u.key = GROUP_DIR "log/" HEX(09);
+	CHECK_INT(legacy_upload_store(&a, &u, &staged), 0);
+	CHECK_INT(staged.n, 1);
+	row_list_fini(&staged);
+	buf_fini(&raw);
+	process_end(&a);
+	bench_close();
+}
+
+/* --- the conversion */
+
 TEST(the_conversion_keeps_all_rows_and_needs_only_the_data_objects_afterwards)
 {
 	struct coverage before, after;
@@ -220,4 +372,7 @@ TEST(a_row_that_is_stored_during_the_conversion_reaches_the_manifest)
 
 CHECK_MAIN(X(a_merged_segment_hides_what_it_has_replaced_wherever_a_loop_begins) X(the_markers_that_concurrent_writers_leave_make_one_row)
            X(a_row_of_a_table_reads_back_as_it_was_written) X(the_conversion_keeps_all_rows_and_needs_only_the_data_objects_afterwards)
+           X(a_stalled_writer_neither_lowers_the_time_nor_moves_the_floor) X(a_floor_that_prune_has_raised_does_not_end_a_later_gap)
+           X(of_two_shared_objects_that_were_written_at_once_the_later_time_applies) X(an_expired_table_is_deleted_with_all_its_markers)
+           X(a_writer_does_not_go_on_after_a_segment_within_which_another_begins)
            X(a_row_that_is_stored_during_the_conversion_reaches_the_manifest))
