@@ -47,7 +47,8 @@
 	X(commits) X(merges) X(lost_races) X(pages) X(deletes) X(lost_responses) X(late_requests) X(rejections) X(foreign_files) \
 	X(backups) X(deleted_backups) X(clones) X(disk_snapshots) X(forks) X(damages) X(verifications) \
 	X(restores) X(slow_restores) X(inherited_restores) X(backup_restores) X(failed_restores) X(gaps) X(releases) \
-	X(recoveries) X(incomplete_recoveries) X(recovered_tables)
+	X(recoveries) X(incomplete_recoveries) X(recovered_tables) \
+	X(full_puts) X(early_deletes) X(spoiled_pages) X(spoiled_commits) X(lost_rows)
 /* clang-format on */
 
 /* --- a cluster ---------------------------------------------------------------------------------------------------- */
@@ -139,6 +140,7 @@ struct process {
 	char *argv[ARGS_MAX];
 	bool is_job;      /* the agent has started it */
 	bool had_failure; /* a request of it has failed */
+	bool was_full;    /* the bucket has had no room for a request of it */
 	bool has_ended;
 	int code;
 	uint64_t began, wake_at;
@@ -165,7 +167,7 @@ bool process_fails(unsigned permille); /* does this request fail? */
 struct object {
 	char *name;
 	struct bytes data;
-	bool is_cold, is_foreign;
+	bool is_cold, is_foreign, is_spoiled;
 };
 
 struct storage {
@@ -173,11 +175,13 @@ struct storage {
 	size_t n;
 	enum { ORDER_BYTES, ORDER_REVERSE, ORDER_HASH } order;
 	uint64_t rejects_puts_until, rejects_deletes_until;
+	uint64_t quota; /* in bytes; 0: there is none */
 };
 
 struct object *storage_find(const struct storage *s, const char *name); /* NULL: there is none */
 void storage_put(struct storage *s, const struct object *o);            /* it shares the name and the data */
 void storage_remove(struct storage *s, const char *name);
+uint64_t storage_bytes(const struct storage *s);
 void storage_land_late_requests(uint64_t time); /* those that are due by then */
 
 /* --- the world ---------------------------------------------------------------------------------------------------- */
@@ -198,6 +202,8 @@ struct world {
 		unsigned deaths, stalls, failures; /* the first two per 10,000 requests; the last is a factor */
 		uint64_t latency;
 		bool clones, damage, gaps, copies;
+		bool quota;
+		bool pages; /* the manifest is compacted often, and its objects are damaged */
 		uint64_t skew[HOSTS]; /* is added to the true time, modulo 2^64 */
 	} has;
 
@@ -211,6 +217,7 @@ struct world {
 	struct model_backup backup[BACKUPS_MAX];
 	size_t backups;
 	uint64_t pruned;             /* prune may have removed the times before this */
+	uint64_t erased;             /* the same of a prune that has found the bucket full, and may have left their rows */
 	uint64_t damaged, verified;  /* the last damage, and the beginning of the last complete verification */
 	uint64_t judged;
 

@@ -107,8 +107,12 @@ static void check_time(struct archive *own, const struct model_table *t, uint64_
 
 	must_read(own, history_find(&of, &id, time));
 	must_read(own, pitr_table(&of, id, &p));
-	if (coverage_range_at(&p.coverage, COVERAGE_CLOCK, time) == NULL) /* a restore rejects the others */
-		must_restore(&of, &p, t, time, "the time");
+	if (coverage_range_at(&p.coverage, COVERAGE_CLOCK, time) == NULL) { /* a restore rejects the others */
+		if (time < world.erased)
+			judge_restore(&of, &p, t, time);
+		else
+			must_restore(&of, &p, t, time, "the time");
+	}
 	world.count.inherited_restores += predecessor_is_view(&of);
 	pitr_fini(&p);
 }
@@ -150,7 +154,8 @@ static void check_nothing_is_lost(struct archive *a, struct model_table *t, bool
 			           t->id, seconds(MAX(old->from, world.pruned)), seconds(old->to), seconds(c.floor), seconds(c.time));
 	for (const struct coverage_range *r = c.range; r < c.range + c.ranges; r++) {
 		world.count.gaps += r->kind == COVERAGE_GAP;
-		if (r->kind == COVERAGE_DAMAGE ? world.damaged == 0 : !world.has.gaps && world.damaged == 0 && world.sites == 1)
+		if (r->kind == COVERAGE_DAMAGE ? world.damaged == 0 && MIN(r->to, c.time) > world.erased
+		                               : !world.has.gaps && world.damaged == 0 && world.sites == 1)
 			world_fail("kept: without a fault, table %" PRIu64 " has a range of kind %d after " SECONDS " %s", t->id, r->kind,
 			           seconds(r->from), r->why);
 	}
@@ -248,6 +253,8 @@ void judge_release(struct site *s, const struct model_table *t, const struct par
 	struct chain c;
 
 	if (world.sites > 1) /* the process may still belong to an earlier timeline */
+		return;
+	if (world.count.lost_rows > 0) /* its commit may have been damaged since */
 		return;
 	world.running = NULL;
 	judge_open(&a, s);

@@ -3,6 +3,8 @@
 
 #include "archive.h"
 #include "cmd.h"
+#include "folder/commit.h"
+#include "folder/folder.h"
 #include "folder/rows.h"
 #include "format/backup.h"
 #include "proto/format_level.h"
@@ -308,6 +310,15 @@ static void reject_requests(struct site *s)
 		*(world_chance(500) ? &world.bucket.rejects_puts_until : &world.bucket.rejects_deletes_until) = until;
 }
 
+/* The quota is about what the bucket has.  It lasts until it is raised. */
+static void change_quota(void)
+{
+	uint64_t bytes = storage_bytes(&world.bucket);
+
+	world.bucket.quota = world.bucket.quota > 0 ? 0 : 1 + bytes / 2 + world_below(bytes / 2 + 5000);
+	world_say("the bucket has %" PRIu64 " bytes, and the quota %" PRIu64, bytes, world.bucket.quota);
+}
+
 /* Such names are left by editors, by programs that synchronize files, and by people. */
 static void add_foreign_file(struct site *s)
 {
@@ -338,9 +349,8 @@ static void spoil(struct object *o)
 	uint64_t how = world_below(4);
 
 	world_say("%s is %s", o->name, (const char *[]){ "lost", "changed", "cut", "moved to a cold class" }[how]);
-	world.damaged = world.now;
-	world.count.damages++;
 	o->data.p = data;
+	o->is_spoiled = true;
 	if (how == 0)
 		storage_remove(&world.bucket, o->name);
 	else if (how == 1 && o->data.n > 0)
@@ -373,8 +383,95 @@ static void damage(struct site *s)
 	}
 	rows_end(&r);
 	archive_close(&a);
-	if (chosen != NULL)
-		spoil(chosen);
+	if (chosen == NULL)
+		return;
+	world.damaged = world.now;
+	world.count.damages++;
+	spoil(chosen);
+}
+
+bool __real_manifest_weigh(struct manifest *m);
+
+/* The manifests of a history are too small to get pages by themselves. */
+WRAP(bool, manifest_weigh, struct manifest *m)
+{
+	return __real_manifest_weigh(m) || (world.has.pages && world_chance(200));
+}
+
+/* Of the objects in this directory of the cluster's folder, any one whose name is after `after`.  NULL: there is none. */
+static struct object *any_object(const struct site *s, const char *dir, const char *after)
+{
+	char timeline[HOME_TIMELINE_BYTES], *prefix;
+	struct object *chosen = NULL;
+	size_t n = 0;
+
+	site_timeline(s, timeline);
+	prefix = mem_fmt("%s/%s", timeline, dir);
+	for (struct object *o = world.bucket.v; o < world.bucket.v + world.bucket.n; o++)
+		if (!o->is_foreign && bytes_starts(bytes_str(o->name), bytes_str(prefix)) && strcmp(o->name, after) > 0 &&
+		    world_below(++n) == 0)
+			chosen = o;
+	free(prefix);
+	return chosen;
+}
+
+/* A page has a second copy, and only the newest commit counts.  So this is no excuse for anything. */
+static void damage_manifest(struct site *s)
+{
+	struct commit_listing commits;
+	struct object *o = any_object(s, PAGE_DIR, ""), *twin = NULL;
+	struct archive a;
+
+	if (o != NULL) {
+		char *name = mem_str(o->name);
+
+		name[strlen(name) - 1] ^= 'a' ^ 'b';
+		twin = storage_find(&world.bucket, name);
+		free(name);
+	}
+	if (twin != NULL && !twin->is_spoiled) {
+		world.count.spoiled_pages++;
+		spoil(o);
+	}
+	judge_open(&a, s);
+	if (commit_list(&a, true, &commits) == REPO_OK && commits.n > 1 &&
+	    (o = any_object(s, COMMIT_DIR, commit_name(&a, commits.v[0].serial))) != NULL) {
+		world.count.spoiled_commits++;
+		spoil(o);
+	}
+	free(commits.v);
+	archive_close(&a);
+}
+
+/* The newest commit is damaged, so the archive goes back to an earlier one. */
+static void lose_rows(struct site *s)
+{
+	struct commit_listing commits;
+	struct archive a;
+
+	judge_open(&a, s);
+	if (commit_list(&a, true, &commits) == REPO_OK && commits.n >= COMMIT_KEPT / 2) {
+		struct object *o = storage_find(&world.bucket, commit_name(&a, commits.v[0].serial));
+		uint8_t *data = mem_copy(o->data.p, o->data.n);
+
+		world_say("%s, the newest, is changed", o->name);
+		data[world_below(commit_object(o->data).n)] ^= (uint8_t)(1 + world_below(255));
+		o->data.p = data;
+		world.damaged = world.now;
+		world.count.lost_rows++;
+	}
+	free(commits.v);
+	archive_close(&a);
+}
+
+static void trouble_manifest(struct site *s)
+{
+	if (world.has.quota && world_chance(world.bucket.quota > 0 ? 120 : 60))
+		change_quota();
+	if (world.has.pages && world_chance(150))
+		damage_manifest(s);
+	if (world.has.pages && world.has.damage && world_chance(40))
+		lose_rows(s);
 }
 
 static void copy_bucket(struct site *s)
@@ -409,6 +506,8 @@ void operator_act(void)
 		s = &world.site[world_below(world.sites)];
 	while (!s->is_up);
 	notice_fork(s);
+	if (world.count.commits > 0)
+		trouble_manifest(s);
 	for (size_t k = 0; k < ARRAY_LEN(acts); k++)
 		total += acts[k].weight;
 	for (lot = world_below(total); lot >= acts[i].weight; i++)
@@ -435,7 +534,7 @@ static void must_succeed(struct process *p)
 static void end_faults(void)
 {
 	world.has.deaths = world.has.stalls = world.has.failures = 0;
-	world.bucket.rejects_puts_until = world.bucket.rejects_deletes_until = 0;
+	world.bucket.rejects_puts_until = world.bucket.rejects_deletes_until = world.bucket.quota = 0;
 	for (struct site *s = world.site; s < world.site + world.sites; s++)
 		site_advance_transactions(s);
 	for (struct process *p = world.process; p < world.process + PROCESSES_MAX; p++)

@@ -52,6 +52,15 @@ void storage_remove(struct storage *s, const char *name)
 		memmove(o, o + 1, (size_t)(s->v + --s->n - o) * sizeof *o);
 }
 
+uint64_t storage_bytes(const struct storage *s)
+{
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < s->n; i++)
+		bytes += s->v[i].data.n;
+	return bytes;
+}
+
 static int running_pid(void)
 {
 	return world.running != NULL ? world.running->pid : 0;
@@ -131,6 +140,15 @@ static bool is_rejected(uint64_t until)
 	return true;
 }
 
+static bool is_full(const struct storage *s, size_t more)
+{
+	if (world.running == NULL || s->quota == 0 || storage_bytes(s) + more <= s->quota)
+		return false;
+	world.count.full_puts++;
+	world.running->had_failure = world.running->was_full = true;
+	return true;
+}
+
 static enum repo_result put_object(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode)
 {
 	const struct object o = { mem_str(name), .data = bytes_copy(data) };
@@ -139,6 +157,10 @@ static enum repo_result put_object(struct repo *r, const char *name, struct byte
 	process_travel();
 	if (is_rejected(storage_of(r)->rejects_puts_until))
 		return repo_fail(r, REPO_REFUSED, "%s: AccessDenied", name);
+	if (is_full(storage_of(r), data.n)) {
+		r->shared->full_as = REPO_REFUSED;
+		return repo_fail(r, REPO_FULL, "%s: QuotaExceeded", name);
+	}
 	if (process_fails(8))
 		return delay(r, (struct late_request){ .object = o, .mode = mode });
 	result = apply_put(storage_of(r), &o, mode);
@@ -174,6 +196,10 @@ static enum repo_result delete_object(struct repo *r, const char *name)
 	process_travel();
 	if (is_rejected(storage_of(r)->rejects_deletes_until))
 		return repo_fail(r, REPO_REFUSED, "%s: AccessDenied", name);
+	if (world.running != NULL && world.running->was_full && world.running->within > 0 && strstr(name, "/t/") != NULL) {
+		world.erased = MAX(world.erased, world.now + SKEW - world.running->within);
+		world.count.early_deletes++;
+	}
 	if (process_fails(8))
 		return delay(r, (struct late_request){ .object.name = mem_str(name), .deletes = true });
 	apply_delete(storage_of(r), name);

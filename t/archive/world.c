@@ -76,6 +76,8 @@ void world_run(uint64_t seed)
 	dice_init(&world.dice, seed);
 	world_advance(BEGINNING);
 	choose_faults();
+	world.has.quota = seed % 4 == 0;
+	world.has.pages = seed % 4 == 2;
 	s = site_new(seed / FORMAT_1_SEEDS == 1 ? FORMAT_LEVEL_MANIFEST - 1 : FORMAT_LEVEL_MANIFEST);
 	site_start(s);
 	site_create_table(s, "one");
