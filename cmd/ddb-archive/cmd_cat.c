@@ -32,15 +32,6 @@ struct cat {
 	struct item_build key;
 };
 
-static int flush(struct cat *c, size_t least)
-{
-	int code = c->out.n >= least ? out_write(buf_view(&c->out)) : 0;
-
-	if (c->out.n >= least)
-		buf_clear(&c->out);
-	return code;
-}
-
 /* For a deleted item, print its key attributes. */
 static void put_row(struct cat *c, const struct entry *e, uint64_t group, uint64_t slot, const struct entry_row *row)
 {
@@ -90,7 +81,7 @@ static int put_entries(struct cat *c, uint64_t group, struct segment_reader *r)
 		} else {
 			put_rows(c, &r->entry, group, c->next - 1);
 		}
-		code = flush(c, OUT_BYTES);
+		code = c->out.n >= OUT_BYTES ? out_finish(&c->out) : 0;
 	}
 	return code;
 }
@@ -138,7 +129,7 @@ static int cat_table(void *arg, struct inventory *i)
 	for (size_t g = 0; g < i->groups && code == 0; g++)
 		code = cat_group(c, i, &i->group[g]);
 	table_fini(&c->table);
-	return code != 0 ? code : flush(c, 1);
+	return code != 0 ? code : out_finish(&c->out);
 }
 
 int cmd_cat(int argc, char **argv)

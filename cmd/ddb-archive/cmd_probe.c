@@ -25,44 +25,34 @@ static enum repo_result probe_and_warn(const struct archive *a, enum repo_probe_
  * Test only that an object can be written, because the archive also works without conditional PUT.  The agent decides
  * when to try again.
  */
-static int probe_for_agent(const struct archive_options *o)
+static int probe_for_agent(const struct archive *a)
 {
-	struct archive a;
+	bool written = probe_and_warn(a, REPO_PROBE_WRITE) == REPO_OK;
 
-	if (timeline_open(&a, o) == 0) {
-		bool written = probe_and_warn(&a, REPO_PROBE_WRITE) == REPO_OK;
-
-		health_pipe_send(written ? HEALTH_PIPE_WRITABLE : HEALTH_PIPE_UNWRITABLE,
-		                 written ? "" : repo_why(a.repo));
-	}
-	timeline_close(&a);
+	health_pipe_send(written ? HEALTH_PIPE_WRITABLE : HEALTH_PIPE_UNWRITABLE, written ? "" : repo_why(a->repo));
 	return DDB_EXIT_DONE;
 }
 
-static int keep_alive(const struct archive_options *o)
+static int probe_for_user(const struct archive *a)
 {
-	struct archive a;
-	int code = timeline_open(&a, o);
+	enum repo_result r = probe_and_warn(a, REPO_PROBE_RULES);
+	struct buf about = { 0 };
+	int code;
 
-	if (code == 0)
-		keepalive_run(&a);
-	timeline_close(&a);
-	return code == 0 ? DDB_EXIT_DONE : DDB_EXIT_UNAVAILABLE;
+	repo_describe(a->repo, &about);
+	code = out_finish(&about);
+	return r == REPO_OK ? code : archive_failed(a, "probe", r);
 }
 
 /*
  * For `ddb rescue`, whose own host is stopped.  Returns DDB_EXIT_BUSY if another host writes to the archive, and
  * DDB_EXIT_INCOMPLETE if the archive cannot show that.
  */
-static int watch_writers(const struct archive_options *o)
+static int watch_writers(struct archive *a)
 {
 	enum succession_life life = SUCCESSION_SILENT;
-	struct archive a;
-	int code = timeline_open(&a, o);
+	int code = archive_may_be_fenced(a) ? succession_watch(a, &life) : 0;
 
-	if (code == 0 && archive_may_be_fenced(&a))
-		code = succession_watch(&a, &life);
-	timeline_close(&a);
 	if (code != 0 || life == SUCCESSION_SILENT)
 		return code;
 	return life == SUCCESSION_ALIVE ? DDB_EXIT_BUSY : DDB_EXIT_INCOMPLETE;
@@ -87,28 +77,19 @@ int cmd_probe(int argc, char **argv)
 		.what = "test whether the repository is usable",
 		.opts = opts,
 	};
-	struct buf about = { 0 };
 	struct archive a;
-	enum repo_result r;
 	int code;
 
 	opt_parse(&usage, argc, argv);
-	if (keeps_alive)
-		return keep_alive(&o);
-	if (writers)
-		return watch_writers(&o);
-	if (for_agent)
-		return probe_for_agent(&o);
-	o.only_probes = o.repo != NULL; /* `ddb config set archive` tests a repository before there is a key */
+	/* `ddb config set archive` tests a repository before there is a key. */
+	o.only_probes = o.repo != NULL && !keeps_alive && !writers && !for_agent;
 	code = timeline_open(&a, &o);
-	if (code == 0) {
-		r = probe_and_warn(&a, REPO_PROBE_RULES);
-		repo_describe(a.repo, &about);
-		code = out_write(buf_view(&about));
-		if (r != REPO_OK)
-			code = archive_failed(&a, "probe", r);
-	}
-	buf_fini(&about);
+	if (code != 0) /* the agent has been told why through its pipe */
+		code = keeps_alive ? DDB_EXIT_UNAVAILABLE : for_agent ? DDB_EXIT_DONE : code;
+	else if (keeps_alive)
+		keepalive_run(&a);
+	else
+		code = writers ? watch_writers(&a) : for_agent ? probe_for_agent(&a) : probe_for_user(&a);
 	timeline_close(&a);
 	return code;
 }

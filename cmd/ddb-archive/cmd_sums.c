@@ -28,15 +28,6 @@ struct summing {
 	struct buf key, out;
 };
 
-static int flush_sums(struct summing *s, size_t least)
-{
-	int code = s->out.n > least ? out_write(buf_view(&s->out)) : 0;
-
-	if (s->out.n > least)
-		buf_clear(&s->out);
-	return code;
-}
-
 static int add_item(void *arg, struct bytes item)
 {
 	struct summing *s = arg;
@@ -56,7 +47,7 @@ static int add_item(void *arg, struct bytes item)
 	buf_str(&s->out, " ");
 	buf_hex(&s->out, item);
 	buf_str(&s->out, "\n");
-	return flush_sums(s, OUT_BYTES);
+	return s->out.n > OUT_BYTES ? out_finish(&s->out) : 0;
 }
 
 static int print_digest(struct summing *s)
@@ -68,7 +59,7 @@ static int print_digest(struct summing *s)
 			buf_fmt(&s->out, "%u %" PRIu64 " %" PRIu64 " %016" PRIx64 " %016" PRIx64 "\n", i, b->items,
 			        b->bytes, b->low, b->high);
 	}
-	return flush_sums(s, 0);
+	return out_finish(&s->out);
 }
 
 /*

@@ -103,7 +103,6 @@ static void add_end(struct inventory_snapshot *s, const struct manifest_row *row
 	s->begins = attr_number(row->head, "Begins") > 0;
 	s->time = attr_number(row->head, "Time");
 	s->items = attr_number(row->head, "Items");
-	s->previous = attr_number(row->head, "Previous");
 }
 
 static void sort_row(struct inventory *i, const struct manifest_row *row)
@@ -123,7 +122,7 @@ static void sort_row(struct inventory *i, const struct manifest_row *row)
 	} else if (archive_match(row->key, "t/#/g/#/snap/#/%", n) && row->object != NULL) {
 		struct inventory_snapshot *s = add_snapshot(add_group(i, n[1]), n[2]);
 
-		MEM_PUSH(s->part, s->parts, (struct inventory_part){ *row, n[3] });
+		MEM_PUSH(s->part, s->parts, (struct inventory_part){ *row });
 		s->bytes += row->bytes;
 	} else if (archive_match(row->key, "t/#/g/#/snap/#/end", n)) {
 		add_end(add_snapshot(add_group(i, n[1]), n[2]), row);
@@ -154,11 +153,12 @@ static void add_partitions(struct inventory *i)
 				add_group(i, attr_number(v.body, "Group"));
 }
 
-int inventory_load(struct archive *a, struct inventory *i)
+static int load_all(struct archive *a, struct inventory *i)
 {
 	struct rows r = rows_begin(a, "t/%016" PRIx64 "/", i->table);
 
 	add_partitions(i);
+	rows_prefetch(&r);
 	return add_rows(i, &r);
 }
 
@@ -222,7 +222,7 @@ int inventory_load_since(struct archive *a, struct inventory *i, uint64_t time)
 	uint64_t slot;
 
 	if (code != 0 || folder.is_legacy || i->head.n == 0)
-		return code == 0 ? inventory_load(a, i) : code;
+		return code == 0 ? load_all(a, i) : code;
 	add_partitions(i);
 	code = find_oldest_time(a, i, lineage_begin(i->definition), &time);
 	for (size_t g = 0; g < i->groups && code == 0; g++)
@@ -237,7 +237,7 @@ int inventory_read(struct archive *a, uint64_t table, struct inventory *out)
 {
 	int code = inventory_open(a, table, out);
 
-	return code == 0 ? inventory_load(a, out) : code;
+	return code == 0 ? load_all(a, out) : code;
 }
 
 void inventory_fini(struct inventory *i)
@@ -291,7 +291,6 @@ struct visit {
 	uint64_t *table;
 	size_t tables;
 	pthread_mutex_t heavy; /* is held during the visit of a heavy table */
-	_Atomic int failed;    /* the exit code of a visit; a time limit in another one must not hide it */
 };
 
 /* Sets *unknown to a name that no table has. */
@@ -333,8 +332,6 @@ static int visit_one(struct archive *own, size_t k, void *arg)
 	if (is_heavy)
 		pthread_mutex_unlock(&v->heavy);
 	inventory_fini(&i);
-	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
-		v->failed = code;
 	return code;
 }
 
@@ -346,11 +343,9 @@ static int visit(struct archive *a, char *const *names, size_t n, struct visit v
 	if (code == 0)
 		code = workers_run(a, v.tables, v.each != NULL ? 1 : at_once(a, TABLES_AT_ONCE), visit_one, &v);
 	free(v.table);
-	if (code != 0)
-		return v.failed != 0 ? v.failed : code;
-	if (unknown != NULL)
+	if (code == 0 && unknown != NULL)
 		return archive_error(a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", unknown);
-	return 0;
+	return code;
 }
 
 int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),

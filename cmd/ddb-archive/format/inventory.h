@@ -1,7 +1,7 @@
 /*
  * inventory: the rows of one table, as structures.  It is a copy, so it stays the same when the manifest moves on.
  *
- * inventory_open and inventory_list read only the table's coverage and definition.  inventory_load adds the snapshots
+ * inventory_open and inventory_list read only the table's coverage and definition.  inventory_read adds the snapshots
  * and segments, of which there may be many.  Nothing here reads a data object, except the heads of segments from
  * format 1.  Those are filled in on demand, even through a const pointer, so only one thread at a time may ask for
  * them.
@@ -15,7 +15,6 @@
 
 struct inventory_part {          /* of a snapshot */
 	struct manifest_row row; /* borrowed from the inventory, like all rows here */
-	uint64_t number;
 };
 
 struct inventory_snapshot {
@@ -29,7 +28,6 @@ struct inventory_snapshot {
 	bool is_complete; /* the end is intact, and all parts have rows */
 	bool begins;      /* it is the first, or follows a gap */
 	uint64_t time, items;
-	uint64_t previous; /* the slot of the previous snapshot; 0: none */
 };
 
 struct inventory_group {
@@ -48,7 +46,7 @@ struct inventory {
 	struct bytes definition; /* within the head */
 	bool is_outdated;        /* a newer definition is damaged, so partitions may be missing from this one */
 
-	/* Set by inventory_load: */
+	/* Set by inventory_read: */
 	struct row_list rows;          /* all rows t/TABLE/... */
 	struct inventory_group *group; /* those that have rows, and all others that the definition names */
 	size_t groups;
@@ -59,12 +57,11 @@ struct inventory {
 
 /* A table that the archive does not have has no definition, and no rows.  Call inventory_fini in either case. */
 int inventory_open(struct archive *a, uint64_t table, struct inventory *out);
-int inventory_load(struct archive *a, struct inventory *i);
 /*
  * Load enough for restores to `time` and later.  The oldest snapshots, and the log before the others, may be left out.
  */
 int inventory_load_since(struct archive *a, struct inventory *i, uint64_t time);
-int inventory_read(struct archive *a, uint64_t table, struct inventory *out); /* open and load */
+int inventory_read(struct archive *a, uint64_t table, struct inventory *out); /* open it, and load all its rows */
 void inventory_fini(struct inventory *i);
 
 /* Open all archived tables, oldest first.  Call inventory_free in either case. */

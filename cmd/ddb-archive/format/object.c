@@ -2,14 +2,15 @@
 
 #include <assert.h>
 #include <libdeflate.h>
-#include <openssl/evp.h>
 #include <string.h>
 #include <zstd.h>
 
-#include "base/mem.h"
+#include "base/hash.h"
 #include "data/attr.h"
 
 #define MAGIC_BYTES 14
+#define MAGIC_ZLIB "ddb archive 1\n"
+#define MAGIC_ZSTD "ddb archive 2\n"
 #define ZLIB_LEVEL 1
 #define ZSTD_LEVEL (-1) /* from level 1 on literals are entropy-coded, which doubles the time */
 #define ZLIB_OF_NOTHING "\x78\x5e\x01\x00\x00\xff\xff\x00\x00\x00\x01" /* as earlier versions write it */
@@ -49,27 +50,9 @@ static void compress_zstd(struct bytes data, struct buf *out)
 	out->n += n;
 }
 
-static bool expand_zstd(struct bytes from, uint8_t *to, size_t n)
+static bool is_magic(struct bytes begin)
 {
-	return ZSTD_decompress(to, n, from.p, from.n) == n;
-}
-
-static const struct codec {
-	char magic[MAGIC_BYTES + 1];
-	void (*compress)(struct bytes data, struct buf *out);
-	bool (*expand)(struct bytes from, uint8_t *to, size_t n); /* to exactly n bytes */
-} codecs[] = {
-	[OBJECT_ZLIB] = { "ddb archive 1\n", compress_zlib, expand_zlib },
-	[OBJECT_ZSTD] = { "ddb archive 2\n", compress_zstd, expand_zstd },
-};
-
-/* NULL: these bytes begin no object of a known format. */
-static const struct codec *codec_of(struct bytes begin)
-{
-	for (size_t i = 0; i < ARRAY_LEN(codecs); i++)
-		if (bytes_starts(begin, bytes_str(codecs[i].magic)))
-			return &codecs[i];
-	return NULL;
+	return bytes_starts(begin, BYTES_LIT(MAGIC_ZLIB)) || bytes_starts(begin, BYTES_LIT(MAGIC_ZSTD));
 }
 
 /* --- objects */
@@ -78,22 +61,23 @@ static void put_sum(struct buf *b, size_t from)
 {
 	uint8_t sum[OBJECT_SUM_BYTES];
 
-	if (EVP_Digest(b->p + from, b->n - from, sum, NULL, EVP_sha256(), NULL) != 1)
-		assert(!"SHA-256");
+	hash_sha256(bytes_from(buf_view(b), from), sum);
 	buf_put(b, sum, sizeof sum);
 }
 
 void object_wrap(enum object_format format, struct bytes head, struct bytes data, struct buf *out)
 {
-	const struct codec *codec = &codecs[data.n > 0 ? format : OBJECT_ZLIB];
+	bool is_zstd = format == OBJECT_ZSTD && data.n > 0;
 	size_t from = out->n;
 
 	assert(data.n <= OBJECT_DATA_BYTES_MAX);
-	buf_str(out, codec->magic);
+	buf_str(out, is_zstd ? MAGIC_ZSTD : MAGIC_ZLIB);
 	buf_lenbytes(out, head);
 	buf_u64(out, data.n);
-	if (data.n > 0)
-		codec->compress(data, out);
+	if (is_zstd)
+		compress_zstd(data, out);
+	else if (data.n > 0)
+		compress_zlib(data, out);
 	else
 		buf_bytes(out, BYTES_LIT(ZLIB_OF_NOTHING));
 	put_sum(out, from);
@@ -110,10 +94,11 @@ void object_make(const struct item_build *head, struct bytes data, struct buf *o
 	object_make_as(OBJECT_ZLIB, head, data, out);
 }
 
-static bool expand(const struct codec *codec, struct bytes from, uint64_t n, struct buf *out)
+static bool expand(bool is_zstd, struct bytes from, uint64_t n, struct buf *out)
 {
 	uint8_t *room = buf_room(out, n);
-	bool ok = room != NULL && codec->expand(from, room, n);
+	bool ok = room != NULL &&
+	          (is_zstd ? ZSTD_decompress(room, n, from.p, from.n) == n : expand_zlib(from, room, n));
 
 	if (ok)
 		out->n += n;
@@ -125,10 +110,11 @@ static bool unwrap(struct bytes raw, struct bytes *head, struct cur *rest)
 {
 	uint8_t sum[OBJECT_SUM_BYTES];
 
-	if (raw.n < MAGIC_BYTES + OBJECT_SUM_BYTES || codec_of(raw) == NULL)
+	if (raw.n < MAGIC_BYTES + OBJECT_SUM_BYTES || !is_magic(raw))
 		return false;
 	raw.n -= OBJECT_SUM_BYTES;
-	if (EVP_Digest(raw.p, raw.n, sum, NULL, EVP_sha256(), NULL) != 1 || memcmp(sum, raw.p + raw.n, sizeof sum) != 0)
+	hash_sha256(raw, sum);
+	if (memcmp(sum, raw.p + raw.n, sizeof sum) != 0)
 		return false;
 	*rest = cur_of((struct bytes){ raw.p + MAGIC_BYTES, raw.n - MAGIC_BYTES });
 	*head = cur_lenbytes(rest);
@@ -153,7 +139,7 @@ bool object_open(struct bytes raw, struct bytes *head, struct buf *data)
 	n = cur_u64(&c);
 	if (c.bad || !item_check(*head) || n > OBJECT_DATA_BYTES_MAX)
 		return false;
-	return data == NULL || expand(codec_of(raw), cur_rest(&c), n, data);
+	return data == NULL || expand(bytes_starts(raw, BYTES_LIT(MAGIC_ZSTD)), cur_rest(&c), n, data);
 }
 
 static void sanitize_text(uint8_t *text, size_t n)
@@ -186,7 +172,7 @@ bool object_peek(struct bytes begin, struct bytes *head)
 {
 	struct cur c = cur_of(begin);
 
-	if (codec_of(cur_bytes(&c, MAGIC_BYTES)) == NULL)
+	if (!is_magic(cur_bytes(&c, MAGIC_BYTES)))
 		return false;
 	*head = cur_lenbytes(&c);
 	return !c.bad && item_check(*head);

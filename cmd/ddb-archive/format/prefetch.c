@@ -7,81 +7,62 @@
 #include "base/mem.h"
 #include "format/workers.h"
 
-#define BATCH_MIN 16
+#define BATCH_MIN 64
 #define BATCH_MAX 512
+#define BATCH_BYTES_MAX (8u << 20) /* a larger object is read on demand */
 #define AT_ONCE 64
 
-struct prefetch_object {
-	size_t index;
-	char *name;
-	struct buf raw;
-	bool fetched;
-};
-
-static enum repo_result get(const struct prefetch *p, struct repo *r, const char *name, struct buf *raw)
+static enum repo_result get(const struct prefetch *p, struct repo *repo, size_t i, struct buf *raw)
 {
-	return p->stored ? repo_get_stored(r, name, raw) : repo_get(r, name, raw);
+	const char *object = p->row(p->arg, i).object;
+	char *name = object != NULL ? mem_fmt("%s/%s", p->a->id, object) : NULL;
+	enum repo_result r = name == NULL ? REPO_OK
+	                     : p->stored  ? repo_get_stored(repo, name, raw)
+	                                  : repo_get(repo, name, raw);
+
+	free(name);
+	return r;
 }
 
 /* A failure is not logged: the caller may never want the object, and else repeats the request itself. */
-static int fetch_one(struct archive *own, size_t i, void *arg)
+static int fetch_one(struct archive *own, size_t k, void *arg)
 {
 	const struct prefetch *p = arg;
-	struct prefetch_object *o = &p->batch[i];
-	enum repo_result r = get(p, own->repo, o->name, &o->raw);
+	enum repo_result r = get(p, own->repo, p->begin + k, &p->batch[k]);
 
-	o->fetched = r == REPO_OK;
 	return r == REPO_UNAVAILABLE || r == REPO_REFUSED || r == REPO_COLD ? DDB_EXIT_UNAVAILABLE : 0;
 }
 
 void prefetch_fini(struct prefetch *p)
 {
-	for (size_t i = 0; i < p->count; i++) {
-		free(p->batch[i].name);
-		buf_fini(&p->batch[i].raw);
-	}
+	for (; p->end > p->begin; p->end--)
+		buf_fini(&p->batch[p->end - p->begin - 1]);
 	free(p->batch);
 	p->batch = NULL;
-	p->count = p->taken = 0;
 }
 
 static void fetch_batch(struct prefetch *p, size_t from)
 {
-	size_t most = MIN(MAX(4 * p->count, BATCH_MIN), BATCH_MAX);
-	uint64_t room = PREFETCH_BYTES_MAX;
+	size_t most = MIN(p->end > p->begin ? BATCH_MAX : BATCH_MIN, p->n - from), n = 0, objects = 0;
 
+	for (uint64_t bytes = 0; n < most && (bytes += p->row(p->arg, from + n).bytes) <= BATCH_BYTES_MAX; n++)
+		objects += p->row(p->arg, from + n).object != NULL;
 	prefetch_fini(p);
-	p->batch = mem_new(most * sizeof *p->batch);
-	for (p->end = from; p->end < p->n && p->count < most; p->end++) {
-		uint64_t bytes;
-		char *name = p->name(p->arg, p->end, &bytes);
-
-		if (name == NULL)
-			continue;
-		if (bytes > room) {
-			free(name);
-			break;
-		}
-		room -= bytes;
-		p->batch[p->count++] = (struct prefetch_object){ .index = p->end, .name = name };
-	}
-	if (p->count > 1)
-		workers_run(p->a, p->count, AT_ONCE, fetch_one, p);
+	p->batch = mem_new(n * sizeof *p->batch);
+	p->begin = from;
+	p->end = from + n;
+	if (objects > 1)
+		workers_run(p->a, n, MIN(objects, AT_ONCE), fetch_one, p);
 }
 
-enum repo_result prefetch_get(struct prefetch *p, size_t i, const char *name, struct buf *raw)
+enum repo_result prefetch_get(struct prefetch *p, size_t i, struct buf *raw)
 {
 	buf_fini(raw);
 	if (i >= p->end && p->a->archives_all)
 		fetch_batch(p, i);
-	while (p->taken < p->count && p->batch[p->taken].index <= i) {
-		struct prefetch_object *o = &p->batch[p->taken++];
-
-		if (o->index == i && o->fetched) {
-			*raw = o->raw;
-			o->raw = (struct buf){ 0 };
-			return REPO_OK;
-		}
-	}
-	return get(p, p->a->repo, name, raw);
+	if (i >= p->end || p->batch[i - p->begin].n == 0)
+		return get(p, p->a->repo, i, raw);
+	*raw = p->batch[i - p->begin];
+	p->batch[i - p->begin] = (struct buf){ 0 };
+	return REPO_OK;
 }

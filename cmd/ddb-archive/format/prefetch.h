@@ -7,25 +7,24 @@
 #define ARCHIVE_FORMAT_PREFETCH_H
 
 #include "format/archive.h"
-
-#define PREFETCH_BYTES_MAX (8u << 20) /* of a batch; a larger object is read on demand */
+#include "manifest/row_list.h"
 
 struct prefetch {
 	/* Set by the caller, who zeroes the rest. */
 	struct archive *a;
 	size_t n;
-	/* The name of object i, allocated, and its size.  NULL: the caller will skip it. */
-	char *(*name)(void *arg, size_t i, uint64_t *bytes);
+	/* Row i, of which `object` and `bytes` are used.  One without an object is skipped.  Called on any thread. */
+	struct manifest_row (*row)(void *arg, size_t i);
 	void *arg;
 	bool stored; /* read as repo_get_stored does */
 
 	/* private */
-	struct prefetch_object *batch;
-	size_t count, taken, end; /* end: the first object after the batch */
+	struct buf *batch; /* the objects from `begin` to before `end`; empty: not fetched */
+	size_t begin, end;
 };
 
-/* Replace *raw by object i, which has this name.  i must grow from call to call.  Returns as repo_get on a->repo. */
-enum repo_result prefetch_get(struct prefetch *p, size_t i, const char *name, struct buf *raw);
+/* Replace *raw by the object of row i.  i must grow from call to call.  Returns as repo_get on a->repo. */
+enum repo_result prefetch_get(struct prefetch *p, size_t i, struct buf *raw);
 void prefetch_fini(struct prefetch *p);
 
 #endif

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <uthash.h>
 
 #include "base/exit.h"
 #include "base/mem.h"
@@ -57,65 +56,33 @@ int segment_load_head(struct archive *a, struct segment *s)
 	return r == REPO_OK ? 0 : archive_failed(a, s->row.object, r);
 }
 
-/* --- the cache ---------------------------------------------------------------------------------------------------- */
+/* --- reading ------------------------------------------------------------------------------------------------------ */
 
-struct segment_cached {
-	UT_hash_handle hh; /* by the name of the object, which the row owns */
-	struct bytes raw;  /* owned */
-};
-
-static struct segment_cached *find_cached(const struct segment_cache *c, const struct manifest_row *row)
+static bool find_cached(const struct segment_reader *r, const struct manifest_row *row, struct manifest_row *out)
 {
-	struct segment_cached *found = NULL;
-
-	if (c != NULL)
-		HASH_FIND_STR(c->objects, row->object, found);
-	return found;
+	return r->cache != NULL && row->object != NULL && row_list_find(r->cache, row->object, out);
 }
 
-void segment_cache_fini(struct segment_cache *c)
+static struct manifest_row row_ahead(void *reader, size_t i)
 {
-	struct segment_cached *o, *next;
+	const struct segment_reader *r = reader;
 
-	HASH_ITER(hh, c->objects, o, next) {
-		HASH_DEL(c->objects, o);
-		free((void *)o->raw.p);
-		free(o);
-	}
+	return find_cached(r, &r->v[i].row, NULL) ? (struct manifest_row){ .object = NULL } : r->v[i].row;
 }
 
 /* Get the object of v[r->next]. */
 static void fetch_current(struct segment_reader *r)
 {
 	const struct manifest_row *row = &r->segment.row;
-	struct segment_cached *o = find_cached(r->cache, row);
+	struct manifest_row cached;
 
-	if (o != NULL) {
-		buf_set(&r->raw, o->raw);
+	if (find_cached(r, row, &cached)) {
+		buf_set(&r->raw, cached.head);
 		return;
 	}
-	r->result = prefetch_get(&r->ahead, r->next, r->name, &r->raw);
-	if (r->result != REPO_OK || r->cache == NULL || (r->cache->bytes += r->raw.n + sizeof *o) > CACHE_BYTES)
-		return;
-	o = mem_new(sizeof *o);
-	o->raw = bytes_copy(buf_view(&r->raw));
-	HASH_ADD_KEYPTR(hh, r->cache->objects, row->object, strlen(row->object), o);
-}
-
-/* --- reading ------------------------------------------------------------------------------------------------------ */
-
-static char *whole_name(const struct archive *a, const struct manifest_row *row)
-{
-	return mem_fmt("%s/%s", a->id, row->object != NULL ? row->object : row->key);
-}
-
-static char *name_ahead(void *arg, size_t i, uint64_t *bytes)
-{
-	const struct segment_reader *r = arg;
-	const struct manifest_row *row = &r->v[i].row;
-
-	*bytes = row->bytes;
-	return row->object != NULL && find_cached(r->cache, row) == NULL ? whole_name(r->log.a, row) : NULL;
+	r->result = prefetch_get(&r->ahead, r->next, &r->raw);
+	if (r->raw.n > 0 && r->cache != NULL && r->cache->bytes + r->raw.n <= CACHE_BYTES)
+		row_list_put(r->cache, &(struct manifest_row){ row->object, .head = buf_view(&r->raw) });
 }
 
 void segment_reader_init(struct segment_reader *r, struct segment_log log, const struct segment *v, size_t begin,
@@ -125,7 +92,7 @@ void segment_reader_init(struct segment_reader *r, struct segment_log log, const
 		.log = log,
 		.v = v,
 		.next = begin,
-		.ahead = { .a = log.a, .n = end, .name = name_ahead, .arg = r },
+		.ahead = { .a = log.a, .n = end, .row = row_ahead, .arg = r },
 	};
 }
 
@@ -173,7 +140,7 @@ static void set_current(struct segment_reader *r, const struct manifest_row *row
 {
 	segment_of_row(row, &r->segment);
 	free(r->name);
-	r->name = whole_name(r->log.a, row);
+	r->name = mem_fmt("%s/%s", r->log.a->id, row->object != NULL ? row->object : row->key);
 	r->head = r->entries = BYTES_NONE;
 	r->result = REPO_OK;
 	buf_clear(&r->raw);

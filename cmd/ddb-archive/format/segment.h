@@ -42,14 +42,6 @@ bool segment_has_entries(const struct segment *s, struct bytes entries);
 int segment_load_head(struct archive *a, struct segment *s);
 enum repo_result segment_try_head(struct archive *a, struct segment *s); /* the same, without logging */
 
-/* The objects that readers have fetched, up to a limit, for a caller that reads them twice.  Zeroed is empty. */
-struct segment_cache {
-	struct segment_cached *objects;
-	size_t bytes;
-};
-
-void segment_cache_fini(struct segment_cache *c);
-
 /*
  * Reads segments in order, and ahead:
  *
@@ -63,7 +55,11 @@ void segment_cache_fini(struct segment_cache *c);
  * refreshes the manifest, and gives the segment that has those slots now, once.  That one may begin earlier.
  */
 struct segment_reader {
-	struct segment_cache *cache; /* may be set after segment_reader_init */
+	/*
+	 * May be set after segment_reader_init, by a caller that reads a log twice.  It gets the objects that are fetched,
+	 * up to a limit.  Each is the head of a row whose key is its name.
+	 */
+	struct row_list *cache;
 
 	/* After segment_reader_next: */
 	struct segment segment;  /* has its head if result is REPO_OK */

@@ -1,9 +1,8 @@
 #include "pitr/last_version.h"
 
-#include <openssl/evp.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/hash.h"
 #include "base/mem.h"
 
 struct cell { /* number 0: free */
@@ -11,8 +10,6 @@ struct cell { /* number 0: free */
 };
 
 struct last_version {
-	EVP_MD *sha;
-	EVP_MD_CTX *ctx;
 	struct cell *v;
 	size_t n, cap; /* cap: a power of two, at most two thirds full */
 };
@@ -21,10 +18,6 @@ struct last_version *last_version_new(void)
 {
 	struct last_version *n = mem_new(sizeof *n);
 
-	n->sha = EVP_MD_fetch(NULL, "SHA256", NULL);
-	n->ctx = EVP_MD_CTX_new();
-	if (n->sha == NULL || n->ctx == NULL)
-		abort();
 	n->cap = 1024;
 	n->v = mem_new(n->cap * sizeof *n->v);
 	return n;
@@ -34,31 +27,26 @@ void last_version_free(struct last_version *n)
 {
 	if (n == NULL)
 		return;
-	EVP_MD_CTX_free(n->ctx);
-	EVP_MD_free(n->sha);
 	free(n->v);
 	free(n);
 }
 
-static struct cell *probe_table(struct cell *v, size_t cap, uint64_t a, uint64_t b)
+/* The cell that has the hash of c, or else the free one where it belongs. */
+static struct cell *find_cell(struct last_version *n, struct cell c)
 {
-	size_t i = a & (cap - 1);
+	size_t i = c.a & (n->cap - 1);
 
-	while (v[i].number != 0 && (v[i].a != a || v[i].b != b))
-		i = (i + 1) & (cap - 1);
-	return &v[i];
+	while (n->v[i].number != 0 && (n->v[i].a != c.a || n->v[i].b != c.b))
+		i = (i + 1) & (n->cap - 1);
+	return &n->v[i];
 }
 
-static struct cell *cell_of(struct last_version *n, struct bytes key, uint64_t *a, uint64_t *b)
+static struct cell make_cell(struct bytes key, uint64_t number)
 {
-	uint8_t sum[EVP_MAX_MD_SIZE];
+	uint8_t sum[HASH_SHA256_BYTES];
 
-	if (EVP_DigestInit_ex2(n->ctx, n->sha, NULL) != 1 || EVP_DigestUpdate(n->ctx, key.p, key.n) != 1 ||
-	    EVP_DigestFinal_ex(n->ctx, sum, NULL) != 1)
-		abort();
-	*a = load_u64(sum);
-	*b = load_u64(sum + 8);
-	return probe_table(n->v, n->cap, *a, *b);
+	hash_sha256(key, sum);
+	return (struct cell){ load_u64(sum), load_u64(sum + 8), number };
 }
 
 static void grow(struct last_version *n)
@@ -70,24 +58,21 @@ static void grow(struct last_version *n)
 	n->v = mem_new(n->cap * sizeof *n->v);
 	for (size_t i = 0; i < cap; i++)
 		if (old[i].number != 0)
-			*probe_table(n->v, n->cap, old[i].a, old[i].b) = old[i];
+			*find_cell(n, old[i]) = old[i];
 	free(old);
 }
 
 void last_version_set(struct last_version *n, struct bytes key, uint64_t number)
 {
-	uint64_t a, b;
-	struct cell *p = cell_of(n, key, &a, &b);
+	struct cell c = make_cell(key, number), *p = find_cell(n, c);
 
 	n->n += p->number == 0;
-	*p = (struct cell){ a, b, number };
+	*p = c;
 	if (n->n > n->cap / 3 * 2)
 		grow(n);
 }
 
 uint64_t last_version_of(struct last_version *n, struct bytes key)
 {
-	uint64_t a, b;
-
-	return n->n > 0 ? cell_of(n, key, &a, &b)->number : 0;
+	return n->n > 0 ? find_cell(n, make_cell(key, 0))->number : 0;
 }

@@ -33,6 +33,7 @@ struct loaded {
 };
 
 struct pitr_shared {
+	struct buf partitions;     /* from the definition; the key ranges point into it */
 	pthread_mutex_t rows_lock; /* guards the list, and the heads that a plan reads */
 	struct loaded *rows;
 	pthread_mutex_t committed_lock;
@@ -53,12 +54,13 @@ bool pitr_init(struct pitr *p, struct bytes head)
 	*p->shared = (struct pitr_shared){ .rows_lock = PTHREAD_MUTEX_INITIALIZER,
 		                           .committed_lock = PTHREAD_MUTEX_INITIALIZER,
 		                           .committed = tx_outcome_new(true) };
+	buf_set(&p->shared->partitions, v.body);
 	p->group = mem_new(item_count(v.body) * sizeof *p->group);
 	p->low = mem_new(item_count(v.body) * sizeof *p->low);
 	p->high = mem_new(item_count(v.body) * sizeof *p->high);
-	for (struct item_iter it = item_iter(v.body); item_next_value(&it, &g);) {
-		p->low[p->groups] = bytes_copy(object_bytes(g.body, "Low"));
-		p->high[p->groups] = bytes_copy(object_bytes(g.body, "High"));
+	for (struct item_iter it = item_iter(buf_view(&p->shared->partitions)); item_next_value(&it, &g);) {
+		p->low[p->groups] = object_bytes(g.body, "Low");
+		p->high[p->groups] = object_bytes(g.body, "High");
 		p->group[p->groups++] = attr_number(g.body, "Group");
 	}
 	return true;
@@ -126,19 +128,21 @@ int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
 	return code;
 }
 
-void pitr_fini(struct pitr *p)
+static void free_shared(struct pitr_shared *s)
 {
-	for (size_t i = 0; i < p->groups; i++) {
-		free((void *)p->low[i].p);
-		free((void *)p->high[i].p);
-	}
-	for (struct loaded *l; p->shared != NULL && (l = p->shared->rows) != NULL; free(l)) {
-		p->shared->rows = l->next;
+	for (struct loaded *l; (l = s->rows) != NULL; free(l)) {
+		s->rows = l->next;
 		inventory_fini(&l->i);
 	}
+	tx_outcome_free(s->committed);
+	buf_fini(&s->partitions);
+	free(s);
+}
+
+void pitr_fini(struct pitr *p)
+{
 	if (p->shared != NULL)
-		tx_outcome_free(p->shared->committed);
-	free(p->shared);
+		free_shared(p->shared);
 	free(p->low);
 	free(p->high);
 	free(p->group);
@@ -226,10 +230,19 @@ static int explain_missing(const struct pitr *p, const struct replay *log)
 	return DDB_EXIT_WINDOW;
 }
 
+/* Make the plan of a replay, and run it.  reset: discards what an earlier attempt has delivered; may be NULL. */
+static int attempt_replay(const struct pitr *p, struct replay *log, void (*reset)(void *arg))
+{
+	int code = make_plan(p, log);
+
+	if (reset != NULL)
+		reset(log->arg);
+	return code == 0 ? replay_run(log) : code;
+}
+
 /*
- * Make the plan of a replay, and run it.  That may take several attempts, each of which begins with `reset`.  The first
- * is from an earlier snapshot, if the log may then show more locks.  The last is for a time that turns out to be that
- * of a backup.
+ * A replay may take several attempts.  The first is from an earlier snapshot, if the log may then show more locks.  The
+ * last is for a time that turns out to be that of a backup.
  */
 static int run_replay(const struct pitr *p, struct replay *log, void (*reset)(void *arg))
 {
@@ -239,23 +252,18 @@ static int run_replay(const struct pitr *p, struct replay *log, void (*reset)(vo
 
 	if (code == 0 && may_hide_locks(&newest)) {
 		log->plan.snapshot_time = restore_plan_begins(&newest) - LOCKED_US;
-		reset(log->arg);
-		if (make_plan(p, log) == 0 && replay_run(log) == 0)
+		if (attempt_replay(p, log, reset) == 0)
 			return 0;
 		log->plan = newest;
 	}
-	reset(log->arg);
 	if (code == 0)
-		code = replay_run(log);
+		code = attempt_replay(p, log, reset);
 	if (code != DDB_EXIT_WINDOW)
 		return code;
 	code = history_last_backup(log->a, p->table.id, newest.time, &backup);
 	log->plan.is_backup = backup > 0 && backup == newest.time;
-	reset(log->arg);
 	if (code == 0)
-		code = log->plan.is_backup ? make_plan(p, log) : DDB_EXIT_WINDOW;
-	if (code == 0)
-		code = replay_run(log);
+		code = log->plan.is_backup ? attempt_replay(p, log, reset) : DDB_EXIT_WINDOW;
 	return code == DDB_EXIT_WINDOW ? explain_missing(p, log) : code;
 }
 
@@ -378,7 +386,8 @@ static int emit_unchanged(void *arg, struct bytes item)
 	buf_clear(&i->key);
 	if (key_of_item(&i->key, i->hasher, &i->p->table.key, item, &part) != KEY_OK)
 		return DDB_EXIT_NEGATIVE;
-	if (!replay_has(&i->log, buf_view(&i->key)) || last_version_of(i->newest, buf_view(&i->key)) != 0)
+	if (!bytes_within(buf_view(&i->key), i->log.low, i->log.high) ||
+	    last_version_of(i->newest, buf_view(&i->key)) != 0)
 		return 0;
 	return i->each(i->arg, item);
 }
@@ -396,7 +405,7 @@ static void forget_versions(void *arg)
 
 static int emit_log(struct items *i)
 {
-	struct segment_cache cache = { .bytes = 0 };
+	struct row_list cache = { .n = 0 };
 	int code;
 
 	i->log.cache = &cache;
@@ -410,7 +419,7 @@ static int emit_log(struct items *i)
 	if (code == 0)
 		code = replay_run(&i->log);
 	i->log.cache = NULL;
-	segment_cache_fini(&cache);
+	row_list_fini(&cache);
 	return code;
 }
 
@@ -467,12 +476,6 @@ static int record_change(void *arg, const struct entry *e, const struct entry_ro
 	return 0;
 }
 
-/* Another attempt only sets the same times again. */
-static void keep_changes(void *arg)
-{
-	(void)arg;
-}
-
 int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t from, uint64_t until,
                  struct last_version *out)
 {
@@ -482,5 +485,5 @@ int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t
 	log.plan.snapshot_time = from;
 	log.row = record_change;
 	log.arg = &c;
-	return run_replay(p, &log, keep_changes);
+	return run_replay(p, &log, NULL); /* another attempt only sets the same times again */
 }

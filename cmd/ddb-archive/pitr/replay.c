@@ -2,11 +2,6 @@
 
 #include "base/exit.h"
 
-bool replay_has(const struct replay *r, struct bytes key)
-{
-	return bytes_cmp(key, r->low) >= 0 && (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
-}
-
 static bool is_wanted(const struct replay *r, uint64_t time)
 {
 	return time <= r->plan.time || (r->reads_on != NULL && r->reads_on(r->arg));
@@ -26,7 +21,7 @@ static int deliver_entries(struct replay *r, struct segment_reader *s)
 	while (code == 0 && segment_reader_entry(s, &r->next) && !(r->is_over = is_past(r, s->entry.timestamp)))
 		for (struct bytes rest = s->entry.rows;
 		     code == 0 && s->entry.type == ENTRY_WRITE && entry_row_next(&rest, &row);)
-			if (entry_row_is_item(&row) && replay_has(r, row.key))
+			if (entry_row_is_item(&row) && bytes_within(row.key, r->low, r->high))
 				code = r->row(r->arg, &s->entry, &row);
 	r->is_over |= is_past(r, s->segment.last_time + 1);
 	return code;

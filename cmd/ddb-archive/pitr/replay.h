@@ -20,15 +20,13 @@ struct replay {
 	int (*row)(void *arg, const struct entry *e, const struct entry_row *row);
 	bool (*reads_on)(void *arg); /* read on past the plan's time?  NULL: no */
 	void *arg;
-	struct segment_cache *cache; /* for a caller that runs the replay twice; NULL: none */
+	struct row_list *cache; /* as in struct segment_reader; NULL: none */
 
 	/* private */
 	const struct restore_plan_step *step;
 	uint64_t next; /* the slot that must follow */
 	bool is_over;  /* all wanted entries of this step have been read */
 };
-
-bool replay_has(const struct replay *r, struct bytes key); /* is the key between low and high? */
 
 /*
  * Returns 0, or an exit code after logging why.  If entries are missing, it returns DDB_EXIT_WINDOW without logging,

@@ -1,7 +1,6 @@
 #include "pitr/snapshot_read.h"
 
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/mem.h"
@@ -17,22 +16,12 @@
 
 struct reading {
 	const struct snapshot_read *s;
-	_Atomic uint64_t next; /* the first part that no thread has taken */
-	pthread_mutex_t lock;  /* guards changes of what follows */
+	pthread_mutex_t lock; /* guards changes of what follows */
 	pthread_cond_t changed;
 	uint64_t turn; /* the part whose items are due */
 	_Atomic bool failed;
+	size_t part_bytes; /* of memory, for the first part */
 };
-
-struct part {
-	struct buf raw, items;
-};
-
-static void part_fini(struct part *p)
-{
-	buf_fini(&p->raw);
-	buf_fini(&p->items);
-}
 
 static int deliver(const struct snapshot_read *s, struct bytes items)
 {
@@ -90,58 +79,48 @@ static bool is_of_row(const struct manifest_row *row, struct bytes head)
 }
 
 /* A failure waits for its turn too, so the first damaged part is the one that is reported. */
-static int read_part(struct archive *a, struct reading *r, uint64_t number, struct part *p)
+static int read_part(struct archive *a, struct reading *r, uint64_t number)
 {
 	const struct manifest_row *row = &r->s->snapshot->part[number].row;
 	char *name = mem_fmt("%s/%s", a->id, row->object);
-	enum repo_result got;
+	struct buf raw = { 0 }, items = { 0 };
+	enum repo_result got = get_part(a, row, &raw);
 	struct bytes head;
-	bool opened;
+	bool opened = got == REPO_OK && object_open(buf_view(&raw), &head, &items) && is_of_row(row, head);
 	int code = 0;
 
-	buf_clear(&p->items);
-	got = get_part(a, row, &p->raw);
-	opened = got == REPO_OK && object_open(buf_view(&p->raw), &head, &p->items) && is_of_row(row, head);
+	if (number == 0)
+		r->part_bytes = items.n + 2 * raw.n; /* decryption makes a copy */
 	if (await_turn(r, number)) {
-		code = opened ? deliver(r->s, buf_view(&p->items)) : DDB_EXIT_NEGATIVE;
+		code = opened ? deliver(r->s, buf_view(&items)) : DDB_EXIT_NEGATIVE;
 		if (got != REPO_OK && got != REPO_DAMAGED)
 			code = archive_failed(a, name, got);
 		else if (code == DDB_EXIT_NEGATIVE)
 			archive_error(a, code, "%s is damaged", name);
 		end_turn(r, code != 0);
 	}
+	buf_fini(&raw);
+	buf_fini(&items);
 	free(name);
 	return code;
 }
 
-static int read_parts(struct archive *own, size_t i, void *arg)
+static int read_later_part(struct archive *own, size_t i, void *reading)
 {
-	struct reading *r = arg;
-	struct part p = { .raw = { 0 } };
-	int code = 0;
-
-	(void)i;
-	for (uint64_t number; !r->failed && (number = r->next++) < r->s->snapshot->parts;)
-		code = read_part(own, r, number, &p);
-	part_fini(&p);
-	return code;
+	return read_part(own, reading, i + 1);
 }
 
 /* The first part shows how much memory a thread needs; earlier versions have written larger ones. */
 int snapshot_read(struct archive *a, const struct snapshot_read *s)
 {
-	struct reading r = { s, .next = 1, .lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER };
-	struct part first = { .raw = { 0 } };
-	size_t parts = s->snapshot->parts, bytes;
+	struct reading r = { s, .lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER };
+	size_t parts = s->snapshot->parts;
 	int code;
 
 	if (parts == 0) {
 		progress_add(0, s->share);
 		return 0;
 	}
-	code = read_part(a, &r, 0, &first);
-	bytes = first.items.n + 2 * first.raw.n; /* decryption makes a copy */
-	part_fini(&first);
-	return code == 0 ? workers_run_large(a, MIN(parts - 1, PARTS_AT_ONCE), PARTS_AT_ONCE, bytes, read_parts, &r)
-	                 : code;
+	code = read_part(a, &r, 0);
+	return code == 0 ? workers_run_large(a, parts - 1, PARTS_AT_ONCE, r.part_bytes, read_later_part, &r) : code;
 }

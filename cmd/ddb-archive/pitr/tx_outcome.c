@@ -10,7 +10,7 @@
 
 struct held { /* a locked item */
 	UT_hash_handle hh;
-	struct bytes key, old, image; /* owned.  image: the item after a commit; empty: deleted */
+	struct bytes key, old; /* owned */
 	uint8_t txid[TX_LOCK_TXID_N];
 	uint64_t since;
 };
@@ -37,7 +37,6 @@ static void release(struct tx_outcome *c, struct held *h)
 	HASH_DEL(c->held, h);
 	free((void *)h->key.p);
 	free((void *)h->old.p);
-	free((void *)h->image.p);
 	free(h);
 }
 
@@ -85,7 +84,6 @@ static void hold(struct tx_outcome *c, const struct entry_row *row, uint64_t tim
 	h->since = time;
 	h->key = bytes_copy(row->key);
 	h->old = l.exists ? bytes_copy(row->image) : BYTES_NONE;
-	h->image = bytes_copy(l.image);
 	memcpy(h->txid, l.txid.p, sizeof h->txid);
 	HASH_ADD_KEYPTR(hh, c->held, h->key.p, h->key.n, h);
 }
