@@ -88,8 +88,10 @@ def tsan(depth: Depth) -> Plan:
 def mutants(_: Depth) -> Plan:
     patches = [str(path) for path in files("t/unit/mutants/*.patch")]
     finders = {re.findall(r"^Found by: (.*)", Path(patch).read_text(), re.MULTILINE)[0] for patch in patches}
-    return Plan([Job("mutants", "mutants", ["t/mutants/run", *patches], Kind.COMPUTES, env={"MUTANT_SEEDS": "1"})],
-                [f"build/rel/{finder}" for finder in sorted(finders)])
+    for_operator = ["t/mutants/run", *map(str, files("t/operator/mutants/*.patch"))]
+    return Plan([Job("mutants", "mutants", ["t/mutants/run", *patches], Kind.COMPUTES, env={"MUTANT_SEEDS": "1"}),
+                 Job("mutants", "operator", for_operator, Kind.DAEMONS, env={"MUTANT_SEEDS": "10"})],
+                [f"build/rel/{finder}" for finder in sorted(finders)] + PROGRAMS)
 
 
 def fuzz(family: str, variant: str, depth: Depth) -> Plan:
@@ -186,6 +188,10 @@ def together(_: Depth) -> Plan:
     return bats("together", files("t/7600-*.bats"), "soak")
 
 
+def operator(_: Depth) -> Plan:
+    return bats("operator", files("t/7602-*.bats"), "long")
+
+
 def sync(_: Depth) -> Plan:
     return bats("sync", files("t/1223-*.bats"), "soak")
 
@@ -206,7 +212,8 @@ FAMILIES = [
            "those in t/unit/long, and five times the random rounds", "another seed each time"),
     Family("unit-asan", Depth.QUICK, partial(all_units, "unit-asan", "asan"), "the same with AddressSanitizer and UndefinedBehaviorSanitizer",
            "those in t/unit/long", strict=True),
-    Family("mutants", Depth.ALL, mutants, "bugs of backups, commit timestamps and moves (t/unit/mutants), which unit tests must find"),
+    Family("mutants", Depth.ALL, mutants, "bugs of backups, commit timestamps and moves (t/unit/mutants), which unit tests must find",
+           "those of t/operator, too"),
     Family("tsan", Depth.ALL, tsan, "the tests named in t/tsan, with ThreadSanitizer"),
     Family("fuzz", Depth.QUICK, partial(fuzz, "fuzz", "rel"), f"t/fuzz/*.c: {FUZZ_RUNS:,} inputs a target, seed FUZZ_SEED (1)",
            soak="libFuzzer with sanitizers, FUZZ_SECONDS a target (600)"),
@@ -217,6 +224,8 @@ FAMILIES = [
     Family("terraform", Depth.SOAK, terraform, "t/4910-terraform.bats", soak="Terraform and OpenTofu change, import and destroy tables, too"),
     Family("kubernetes", Depth.SOAK, kubernetes, "the Helm chart on a real Kubernetes", soak="an upgrade, a lost volume and a fourth host"),
     Family("together", Depth.SOAK, together, "all features at once in three regions (t/together)", soak="TOGETHER_MINUTES (30)"),
+    Family("operator", Depth.SOAK, operator, "a seeded operator copies, prunes and recovers archives (t/operator)",
+           soak="fresh seeds for OPERATOR_MINUTES (10) in a directory, and in each of three S3 servers"),
     Family("sync", Depth.SOAK, sync, "ddb sync --verify finds three planted differences under writers", soak="in a million items"),
     Family("model", Depth.ALL, partial(script, "model", Kind.BACKGROUND, []), "formal models (t/model/run-check): all their states, and planted bugs",
            soak="larger ones, up to an hour each"),
