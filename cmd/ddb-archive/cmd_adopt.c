@@ -19,42 +19,49 @@
 
 #define FENCE_RETRY_MS 2000 /* `ddb rescue` waits, and the agent tries again */
 
-/* The first step after a rescue.  The old cluster need not have archived anything. */
-static int fence(const struct archive *old)
-{
-	return predecessor_is_view(old) && home_has(old->home, HOME_RESCUE_FENCE) ? archive_fence(old) : 0;
-}
+struct adopt_options {
+	const char *cluster;
+	bool rescued, forked, only_fence;
+};
 
 static int end_rescue(const char *home)
 {
-	return home_write_line(home, HOME_RESCUE_FENCE, NULL) == 0 &&
-	                       home_write_line(home, HOME_RESCUE_PREDECESSOR, NULL) == 0
-	               ? 0
-	               : DDB_EXIT_IO;
+	if (home_write_line(home, HOME_RESCUE_FENCE, NULL) != 0 ||
+	    home_write_line(home, HOME_RESCUE_PREDECESSOR, NULL) != 0)
+		return DDB_EXIT_IO;
+	return 0;
 }
 
-static int adopt_after_fork(const struct archive_options *o)
+/* The first step after a rescue is the fence.  The old cluster need not have archived anything. */
+static int adopt_lost(struct archive *a, const struct archive_options *o, const struct adopt_options *how)
 {
-	struct archive a;
-	int code = timeline_open(&a, o);
+	struct archive old;
+	size_t tables = 0;
+	int code = clusters_find_lost(a, o, how->cluster, &old, &(bool){ false });
 
+	if (code == 0 && how->rescued && predecessor_is_view(&old) && home_has(a->home, HOME_RESCUE_FENCE))
+		code = archive_fence(&old);
+	if (how->only_fence)
+		return code;
+	if (code == 0 && (code = clusters_need_other(&old)) == 0)
+		code = adopt_cluster(a, &old, how->rescued, &tables);
+	log_limit(o->quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
 	if (code == 0)
-		code = adopt_parent(&a);
-	timeline_close(&a);
-	return code;
+		log_info("this cluster has the backups of cluster %s, and the earlier times of %zu table%s", old.id,
+		         tables, tables == 1 ? "" : "s");
+	return how->rescued && (code == 0 || code == DDB_EXIT_NEGATIVE) ? end_rescue(a->home) : code;
 }
 
 int cmd_adopt(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	const char *cluster = NULL;
-	bool rescued = false, forked = false, only_fence = false;
+	struct adopt_options how = { .cluster = NULL };
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		CLUSTERS_OPT(&cluster),
-		OPT_FLAG(0, "rescued", NULL, &rescued),
-		OPT_FLAG(0, "forked", NULL, &forked),
-		OPT_FLAG(0, "only-fence", NULL, &only_fence),
+		CLUSTERS_OPT(&how.cluster),
+		OPT_FLAG(0, "rescued", NULL, &how.rescued),
+		OPT_FLAG(0, "forked", NULL, &how.forked),
+		OPT_FLAG(0, "only-fence", NULL, &how.only_fence),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -62,37 +69,16 @@ int cmd_adopt(int argc, char **argv)
 		.what = "inherit the backups and earlier times of a lost cluster",
 		.opts = opts,
 	};
-	char id[CLUSTERS_ID_DIGITS + 1] = "";
-	struct archive a, old;
-	size_t tables = 0;
+	struct archive a;
 	int code;
 
 	opt_parse(&usage, argc, argv);
-	clusters_check_id(&usage, cluster);
-	if (forked)
-		return adopt_after_fork(&o);
-	if (only_fence)
+	clusters_check_id(&usage, how.cluster);
+	if (how.only_fence)
 		o.retry_ms = FENCE_RETRY_MS;
 	code = timeline_open(&a, &o);
 	if (code == 0)
-		code = clusters_find_lost(&a, &o, cluster, id, &(bool){ false });
-	old = predecessor_view(&a, id);
-	if (code == 0 && rescued)
-		code = fence(&old);
-	if (only_fence) {
-		timeline_close(&a);
-		return code;
-	}
-	if (code == 0)
-		code = clusters_need_other(&old);
-	if (code == 0)
-		code = adopt_cluster(&a, &old, rescued, &tables);
-	log_limit(o.quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
-	if (code == 0)
-		log_info("this cluster has the backups of cluster %s, and the earlier times of %zu table%s", id, tables,
-		         tables == 1 ? "" : "s");
-	if (rescued && (code == 0 || code == DDB_EXIT_NEGATIVE)) /* the old cluster may have archived nothing */
-		code = end_rescue(a.home);
+		code = how.forked ? adopt_parent(&a) : adopt_lost(&a, &o, &how);
 	timeline_close(&a);
 	return code;
 }

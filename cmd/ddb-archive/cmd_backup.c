@@ -282,7 +282,7 @@ static int request_backup(struct archive *a, const char *table, const char *name
 	enum result r = rpc_admin_ask(a->link, &a->cluster, admin_describe(bytes_str(table)), &answer, &m);
 	int code;
 
-	if (r == RESULT_OK && rejoin_was_filling(m.body)) {
+	if (r == RESULT_OK && rejoin_state(m.body) == GLOBAL_CREATING) {
 		log_err("table %s is a new replica that is still being filled; back it up when it is ACTIVE", table);
 		code = DDB_EXIT_BUSY;
 	} else if (r == RESULT_OK) {

@@ -1,13 +1,11 @@
 /* ddb-archive recover: restores all tables, users, roles and keys of a lost cluster into this one. */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/timestamp.h"
 #include "cli/report.h"
 #include "cmd.h"
@@ -195,8 +193,8 @@ static int restore_one(struct recover *r, const struct recover_plan_table *s)
 		code = pitr_table(&of, s->coverage.table, &p);
 	if (code == 0 && s->how != RECOVER_PLAN_PEERS)
 		code = restore_table(&of, &p, s->time, s->as, !s->earlier);
-	else if (code == 0 && (code = rejoin_check(&r->old, &p.table)) == 0 && !r->dry)
-		code = rejoin_table(&r->old, &p.table);
+	else if (code == 0)
+		code = rejoin_table(&r->old, s->name, &p.table, r->dry);
 	pitr_fini(&p);
 	return code;
 }
@@ -384,7 +382,6 @@ int cmd_recover(int argc, char **argv)
 		.operands_max = -1,
 	};
 	int i = opt_parse(&usage, argc, argv), code;
-	char id[CLUSTERS_ID_DIGITS + 1] = "";
 	struct archive a;
 
 	clusters_check_id(&usage, cluster);
@@ -399,10 +396,9 @@ int cmd_recover(int argc, char **argv)
 	r.plan.names_n = (size_t)(argc - i);
 	code = timeline_open(&a, &o);
 	if (code == 0)
-		code = clusters_find_lost(&a, &o, cluster, id, &r.plan.incomplete);
+		code = clusters_find_lost(&a, &o, cluster, &r.old, &r.plan.incomplete);
 	if (code == 0 && cluster != NULL)
-		code = clusters_warn_of_successors(&a, id);
-	r.old = predecessor_view(&a, id);
+		code = clusters_warn_of_successors(&a, &r.old);
 	if (code == 0)
 		code = recover_cluster(&r, &a, &o);
 	access_object_fini(&r.access);

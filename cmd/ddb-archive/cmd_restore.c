@@ -27,7 +27,6 @@ struct restore {
 	struct pitr pitr;
 	uint64_t time;
 	bool inexact;
-	struct json_write json;
 	struct buf out;
 };
 
@@ -38,8 +37,7 @@ static int print_item(void *arg, struct bytes item)
 	struct restore *r = arg;
 	int code = 0;
 
-	r->json = (struct json_write){ .b = &r->out };
-	item_json_item(&r->json, item, true);
+	item_json_item(&(struct json_write){ .b = &r->out }, item, true);
 	buf_str(&r->out, "\n");
 	if (r->out.n >= OUT_BYTES) {
 		code = out_write(buf_view(&r->out));
@@ -70,7 +68,7 @@ static int resume(struct archive *a, const struct archive_options *o, const char
 	if (code != 0)
 		return code;
 	if (id[0] == '\0')
-		return give_up != NULL ? restore_give_up(a, table, give_up) : restore_fill(a, table);
+		return restore_resume(a, table, give_up);
 	code = job_state_open(a, IMPORT_KIND, id, &r);
 	if (code == 0 && r.is_done)
 		code = restore_end_import(&r);
@@ -149,14 +147,22 @@ static int find_table(struct restore *r, const char *name, uint64_t restorable_t
 	return code;
 }
 
-/* Of a table that was dropped before its retention period, prune has kept only what the backups need. */
-static int end_at_last_backup(struct restore *r)
+/* Sets r->a, and r->pitr with the latest time to which it can be restored. */
+static int find_source(struct restore *r, const char *name, bool offline)
 {
-	int code = history_last_backup(&r->a, r->pitr.table.id, UINT64_MAX, &r->pitr.restorable_time);
+	struct archive named = r->a;
+	int code = find_table(r, name, offline || predecessor_is_view(&named) ? 0 : push_now(&named, name));
 
+	if (code == 0 && strcmp(r->a.id, named.id) != 0)
+		code = predecessor_limit(&named, r->a.id, &r->pitr.restorable_time);
+	if (code == 0 && !offline)
+		code = timeline_confirm(&r->a);
+	if (code != 0 || r->pitr.restorable_time > 0 || r->pitr.coverage.time > 0)
+		return code;
+	/* Of a table that was dropped before its retention period, prune has kept only what the backups need. */
+	code = history_last_backup(&r->a, r->pitr.table.id, UINT64_MAX, &r->pitr.restorable_time);
 	if (code == 0 && r->time == 0 && r->pitr.restorable_time > 0)
-		log_warn("table %.*s: only its backups are left, so the last one is restored",
-		         BYTES_ARG(r->pitr.table.name));
+		log_warn("table %s: only its backups are left, so the last one is restored", name);
 	return code;
 }
 
@@ -227,8 +233,7 @@ int cmd_restore(int argc, char **argv)
 		.operands_max = 1,
 	};
 	int i = opt_parse(&usage, argc, argv), code;
-	uint64_t restorable_time = 0;
-	struct archive a, named;
+	struct archive a;
 
 	clusters_check_id(&usage, cluster);
 	if ((as != NULL) + print + fill != 1)
@@ -240,28 +245,12 @@ int cmd_restore(int argc, char **argv)
 	if (text != NULL && r.time == 0)
 		r.time = 1; /* 0 would mean the latest */
 	code = offline || cluster != NULL ? timeline_open(&a, &o) : timeline_enter(&a, &o);
-	if (fill) {
-		if (code == 0)
-			code = resume(&a, &o, argv[i], give_up);
-		timeline_close(&a);
-		return code;
-	}
-	r.a = named = cluster != NULL ? predecessor_view(&a, cluster) : a;
-	if (code == 0 && cluster != NULL)
+	r.a = cluster != NULL ? predecessor_view(&a, cluster) : a;
+	if (code == 0 && cluster != NULL && !fill)
 		code = clusters_need_other(&r.a);
-	else if (code == 0 && !offline)
-		restorable_time = push_now(&r.a, argv[i]);
-	if (code == 0)
-		code = find_table(&r, argv[i], restorable_time);
-	if (code == 0 && strcmp(r.a.id, named.id) != 0)
-		code = predecessor_limit(&named, r.a.id, &r.pitr.restorable_time);
-	if (code == 0 && !offline)
-		code = timeline_confirm(&r.a);
-	if (code == 0 && r.pitr.restorable_time == 0 && r.pitr.coverage.time == 0)
-		code = end_at_last_backup(&r);
-	if (code == 0)
-		code = choose_time(&r, text);
-	if (code == 0)
+	if (code == 0 && fill)
+		code = resume(&a, &o, argv[i], give_up);
+	else if (code == 0 && (code = find_source(&r, argv[i], offline)) == 0 && (code = choose_time(&r, text)) == 0)
 		code = print ? print_items(&r) : make_table(&r, as, o.quiet);
 	pitr_fini(&r.pitr);
 	timeline_close(&a);

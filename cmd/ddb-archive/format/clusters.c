@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/exit.h"
 #include "base/log.h"
@@ -15,10 +14,9 @@
 struct clusters { /* the caller frees v */
 	struct archive *a;
 	struct listed_cluster {
-		char id[CLUSTERS_ID_DIGITS + 1];
-		bool is_left_out;
-		bool is_unreadable; /* for lack of its key, say; that must not hinder the recovery of another one */
-	} *v;                       /* all but the home's own */
+		struct archive view;
+		enum repo_result read; /* of its manifest, after read_manifests */
+	} *v;                          /* all but the home's own */
 	size_t n;
 	bool has_own;
 	int code;
@@ -26,7 +24,7 @@ struct clusters { /* the caller frees v */
 
 static bool is_id(const char *text)
 {
-	return strlen(text) == CLUSTERS_ID_DIGITS && strspn(text, "0123456789abcdef") == CLUSTERS_ID_DIGITS;
+	return strlen(text) == PREDECESSOR_ID_DIGITS && strspn(text, "0123456789abcdef") == PREDECESSOR_ID_DIGITS;
 }
 
 /* A folder stays in a directory, and on some servers, when its objects are gone.  Then it is no cluster. */
@@ -41,12 +39,10 @@ static bool add_cluster(void *arg, const char *name, uint64_t bytes)
 		return true;
 	view = predecessor_view(c->a, name);
 	c->code = folder_exists(&view, &exists);
-	if (exists && strcmp(name, c->a->id) == 0) {
+	if (exists && strcmp(name, c->a->id) == 0)
 		c->has_own = true;
-	} else if (exists) {
-		MEM_PUSH(c->v, c->n, (struct listed_cluster){ .is_left_out = false });
-		strcpy(c->v[c->n - 1].id, name);
-	}
+	else if (exists)
+		MEM_PUSH(c->v, c->n, (struct listed_cluster){ .view = view });
 	return c->code == 0;
 }
 
@@ -63,7 +59,7 @@ void clusters_check_id(const struct opt_usage *usage, const char *id)
 		opt_fail(usage, "--cluster %s: an id has 32 hexadecimal digits", id);
 }
 
-int clusters_need_repo(const struct archive *a, const struct archive_options *o)
+static int need_repo(const struct archive *a, const struct archive_options *o)
 {
 	if (o->repo == NULL || a->dir == NULL || privilege_exists(a->dir))
 		return 0;
@@ -75,12 +71,12 @@ int clusters_need_own(struct archive *a, const struct archive_options *o)
 {
 	struct clusters c = { .a = a };
 	struct buf ids = { 0 };
-	int code = clusters_need_repo(a, o);
+	int code = need_repo(a, o);
 
 	if (code == 0 && o->repo != NULL)
 		code = list_clusters(&c);
 	for (size_t i = 0; i < c.n; i++)
-		buf_fmt(&ids, "%s%s", i > 0 ? ", " : "", c.v[i].id);
+		buf_fmt(&ids, "%s%s", i > 0 ? ", " : "", c.v[i].view.id);
 	if (code == 0 && !c.has_own && c.n > 0) {
 		log_err("--repo %s has no archive of this cluster, only of %.*s; give that cluster's --home, or see "
 		        "what it has with ddb-archive recover --dry-run",
@@ -107,196 +103,177 @@ int clusters_need_other(struct archive *view)
 	return code;
 }
 
-/*
- * Leave out a cluster that has neither archived nor recovered a table, such as an abandoned attempt at a recovery.
- * Data objects count even without their commits, because a copy may lack those.
- */
-static int leave_out_unused(struct archive *a, struct listed_cluster *x)
-{
-	struct archive view = predecessor_view(a, x->id);
-	struct predecessor_origin *origin = NULL;
-	char *prefix = mem_fmt("%s/t/", x->id);
-	bool has_objects = false;
-	enum repo_result r = repo_has_any(a->repo, prefix, &has_objects);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
-	uint64_t end = 0;
-	size_t origins = 0;
+/* --- finding the lost cluster ------------------------------------------------------------------------------------- */
 
-	if (code == 0 && !has_objects && (code = predecessor_last_written(&view, &end)) == 0)
-		code = predecessor_origins(&view, &origin, &origins);
-	x->is_left_out = code == 0 && !has_objects && end == 0 && origins == 0;
-	if (x->is_left_out)
-		log_warn("cluster %s is left out, because it has no table", x->id);
+static void read_manifests(struct clusters *c)
+{
+	for (struct listed_cluster *x = c->v; x < c->v + c->n; x++)
+		x->read = folder_try_refresh(&x->view);
+}
+
+/*
+ * Each of the next three functions tells whether a cluster is left out of the choice, and warns if so.  A cluster that
+ * cannot be read must not hinder the recovery of another one.  So after a failure it stays, and the operator chooses.
+ */
+
+/*
+ * It has neither archived nor recovered a table, like an abandoned attempt at a recovery.  Data objects count even
+ * without their commits, because a copy may lack those.
+ */
+static bool is_unused(const struct clusters *c, struct listed_cluster *x)
+{
+	struct predecessor_origin *origin = NULL;
+	char *prefix = mem_fmt("%s/t/", x->view.id);
+	bool has_objects;
+	size_t origins = 0;
+	uint64_t end;
+	bool is = repo_has_any(c->a->repo, prefix, &has_objects) == REPO_OK && !has_objects && x->read == REPO_OK &&
+	          predecessor_last_written(&x->view, &end) == 0 && end == 0 &&
+	          predecessor_origins(&x->view, &origin, &origins) == 0 && origins == 0;
+
+	if (is)
+		log_warn("cluster %s is left out, because it has no table", x->view.id);
 	free(origin);
 	free(prefix);
-	return code;
+	return is;
 }
 
-/* Leave out the listed clusters that `id` has superseded. */
-static int leave_out_replaced(struct clusters *c, const char *id)
+static bool has_link(struct listed_cluster *from, const struct archive *to, struct predecessor *link)
 {
-	struct archive view = predecessor_view(c->a, id);
-	struct predecessor_walk w = predecessor_walk_begin(&view);
-
-	while (predecessor_walk_next(&w))
-		for (struct listed_cluster *x = c->v; x < c->v + c->n; x++) {
-			enum predecessor_fate fate;
-
-			if (x->is_left_out || strcmp(x->id, w.view.id) != 0 ||
-			    (w.code = predecessor_read_fate(c->a, w.link, &fate)) != 0)
-				continue;
-			x->is_left_out = fate != PREDECESSOR_WENT_ON;
-			if (fate == PREDECESSOR_SILENT)
-				log_warn(
-					"cluster %s is left out, because %s has succeeded it; if that was a rehearsal, "
-					"give --cluster %s",
-					x->id, id, x->id);
-		}
-	return predecessor_walk_end(&w);
+	return from->read == REPO_OK && predecessor_find(&from->view, to->id, link) == 0 && link->id[0] != '\0';
 }
 
-/* If that would leave none, all stay. */
-static void remove_left_out(struct clusters *c)
+/* Another of the clusters has succeeded it, and it has not run since. */
+static bool is_replaced(const struct clusters *c, struct listed_cluster *x)
 {
-	size_t kept = 0;
+	for (struct listed_cluster *o = c->v; o < c->v + c->n; o++) {
+		enum predecessor_fate fate;
+		struct predecessor link;
 
-	for (size_t i = 0; i < c->n; i++)
-		if (!c->v[i].is_left_out)
-			c->v[kept++] = c->v[i];
-		else
-			c->v[i].is_left_out = false;
-	c->n = kept > 0 ? kept : c->n;
-}
-
-static bool is_readable(const struct clusters *c, const struct listed_cluster *x)
-{
-	struct archive view = predecessor_view(c->a, x->id);
-
-	return folder_try_refresh(&view) == REPO_OK;
-}
-
-/* After a failure more clusters are left, and the operator chooses. */
-static void narrow_down(struct clusters *c)
-{
-	for (struct listed_cluster *x = c->v; x < c->v + c->n; x++)
-		x->is_unreadable = !is_readable(c, x) || leave_out_unused(c->a, x) != 0;
-	remove_left_out(c);
-	for (struct listed_cluster *x = c->v; x < c->v + c->n; x++)
-		if (!x->is_unreadable)
-			leave_out_replaced(c, x->id);
-	remove_left_out(c);
+		if (!has_link(o, &x->view, &link) || predecessor_read_fate(c->a, &link, &fate) != 0 ||
+		    fate == PREDECESSOR_WENT_ON)
+			continue;
+		if (fate == PREDECESSOR_SILENT)
+			log_warn("cluster %s is left out, because %s has succeeded it; if that was a rehearsal, "
+			         "give --cluster %s",
+			         x->view.id, o->view.id, x->view.id);
+		return true;
+	}
+	return false;
 }
 
 /*
- * An older recovery kit does not open the manifests of successors, so leave those out.  But if the keys open no other
- * manifest either, the right kit has probably not been loaded, and the operator chooses.  Returns true if any is left
- * out.
+ * An older recovery kit does not open the manifests of successors.  But if the keys open no other manifest either, the
+ * right kit has probably not been loaded.
  */
-static bool leave_out_locked(struct clusters *c)
+static bool is_locked(const struct clusters *c, struct listed_cluster *x)
 {
+	struct folder_info info;
 	bool opens_one = false;
-	size_t before = c->n;
 
-	for (const struct listed_cluster *x = c->v; x < c->v + c->n; x++) {
-		struct archive view = predecessor_view(c->a, x->id);
-		struct folder_info info;
+	for (struct listed_cluster *o = c->v; o < c->v + c->n && !opens_one; o++)
+		opens_one = o->read == REPO_OK && folder_info(&o->view, &info) == 0 &&
+		            (info.is_legacy ? repo_key(c->a->repo) : info.key_id) != KEYRING_NONE;
+	if (!opens_one || folder_try_refresh(&x->view) != REPO_NO_KEY)
+		return false;
+	log_warn("cluster %s is left out, and may have later writes: %s", x->view.id, repo_why(x->view.repo));
+	return true;
+}
 
-		if (!x->is_unreadable && folder_info(&view, &info) == 0)
-			opens_one |= (info.is_legacy ? repo_key(view.repo) : info.key_id) != KEYRING_NONE;
+/* If that would leave none, all stay.  Returns true if any is left out. */
+static bool leave_out(struct clusters *c, bool (*is_left_out)(const struct clusters *c, struct listed_cluster *x))
+{
+	struct listed_cluster *kept = NULL;
+	size_t n = 0, before = c->n;
+
+	for (struct listed_cluster *x = c->v; x < c->v + c->n && c->n > 1; x++)
+		if (!is_left_out(c, x))
+			MEM_PUSH(kept, n, *x);
+	if (n > 0) {
+		free(c->v);
+		c->v = kept;
+		c->n = n;
 	}
-	for (struct listed_cluster *x = c->v; x < c->v + c->n && opens_one; x++) {
-		struct archive view = predecessor_view(c->a, x->id);
-
-		x->is_left_out = x->is_unreadable && folder_try_refresh(&view) == REPO_NO_KEY;
-		if (x->is_left_out)
-			log_warn("cluster %s is left out, and may have later writes: %s", x->id, repo_why(view.repo));
-	}
-	remove_left_out(c);
 	return c->n < before;
 }
 
-/* The cluster's id, its last time, and its predecessors, for the caller to free.  *follows: `id` is one of those. */
-static char *describe_cluster(const struct clusters *c, const struct listed_cluster *x, const char *id, bool *follows)
+/* The cluster's id, its last time, and its predecessors, for the caller to free. */
+static char *describe_cluster(struct listed_cluster *x)
 {
-	struct archive view = predecessor_view(c->a, x->id);
 	struct predecessor_walk w;
 	struct buf out = { 0 };
 	uint64_t end = 0;
 
-	if (!is_readable(c, x) || predecessor_last_written(&view, &end) != 0)
-		return mem_fmt("%s: cannot be read: %s", x->id, repo_why(view.repo));
-	buf_fmt(&out, "%s: %s", x->id, end > 0 ? "last archived " : "no backup, and no continuous archiving");
+	if (folder_try_refresh(&x->view) != REPO_OK || predecessor_last_written(&x->view, &end) != 0)
+		return mem_fmt("%s: cannot be read: %s", x->view.id, repo_why(x->view.repo));
+	buf_fmt(&out, "%s: %s", x->view.id, end > 0 ? "last archived " : "no backup, and no continuous archiving");
 	if (end > 0)
 		timestamp_print_seconds(&out, end);
-	for (w = predecessor_walk_begin(&view); predecessor_walk_next(&w);) {
+	for (w = predecessor_walk_begin(&x->view); predecessor_walk_next(&w);)
 		buf_fmt(&out, "%s%s", w.done == 1 ? "; successor of " : ", ", w.view.id);
-		*follows |= strcmp(w.view.id, id) == 0;
-	}
 	predecessor_walk_end(&w);
 	buf_u8(&out, 0);
 	return (char *)out.p;
 }
 
-static int ask_for_one(const struct clusters *c)
-{
-	log_err("the repository has several clusters: name one with --cluster");
-	for (const struct listed_cluster *x = c->v; x < c->v + c->n; x++) {
-		char *line = describe_cluster(c, x, "", &(bool){ false });
-
-		log_err("%s", line);
-		free(line);
-	}
-	return DDB_EXIT_USAGE;
-}
-
-int clusters_warn_of_successors(struct archive *a, const char *id)
+int clusters_warn_of_successors(struct archive *a, const struct archive *lost)
 {
 	struct clusters c = { .a = a };
+	struct predecessor link;
 	int code = list_clusters(&c);
 
-	for (const struct listed_cluster *x = c.v; x < c.v + c.n; x++) {
-		bool follows = false;
-		char *line = strcmp(x->id, id) != 0 ? describe_cluster(&c, x, id, &follows) : NULL;
+	read_manifests(&c);
+	for (struct listed_cluster *x = c.v; x < c.v + c.n; x++)
+		if (has_link(x, lost, &link)) {
+			char *line = describe_cluster(x);
 
-		if (follows)
 			log_warn("cluster %s has a successor, whose writes it lacks; unless that is a rehearsal or a "
 			         "clone, give --cluster %s",
-			         id, line);
-		free(line);
-	}
+			         lost->id, line);
+			free(line);
+		}
 	free(c.v);
 	return code;
 }
 
-int clusters_find_lost(struct archive *a, const struct archive_options *o, const char *named,
-                       char id[CLUSTERS_ID_DIGITS + 1], bool *is_unsure)
+static int choose_one(const struct clusters *c, const struct archive_options *o, struct archive *out)
+{
+	if (c->n == 1) {
+		*out = c->v->view;
+		return 0;
+	}
+	if (c->n > 1)
+		log_err("the repository has several clusters: name one with --cluster");
+	else if (o->repo != NULL)
+		log_err("--repo %s has no archive of another cluster; a repository has a folder whose name is "
+		        "32 hexadecimal digits",
+		        o->repo);
+	else
+		log_err("the repository has no other cluster's archive: load the lost one's recovery kit with "
+		        "`ddb kit load`, or name its archive with --repo");
+	for (struct listed_cluster *x = c->v; x < c->v + c->n; x++) {
+		char *line = describe_cluster(x);
+
+		log_err("%s", line);
+		free(line);
+	}
+	return c->n > 1 ? DDB_EXIT_USAGE : DDB_EXIT_NEGATIVE;
+}
+
+int clusters_find_lost(struct archive *a, const struct archive_options *o, const char *named, struct archive *out,
+                       bool *is_unsure)
 {
 	struct clusters c = { .a = a };
-	int code = clusters_need_repo(a, o);
+	int code = need_repo(a, o);
 
 	if (named != NULL) {
-		memcpy(id, named, CLUSTERS_ID_DIGITS);
-		return code;
-	}
-	if (code == 0)
-		code = list_clusters(&c);
-	if (code == 0 && c.n > 1)
-		narrow_down(&c);
-	if (code == 0 && c.n > 1)
-		*is_unsure |= leave_out_locked(&c);
-	if (code == 0 && c.n == 0) {
-		if (o->repo != NULL)
-			log_err("--repo %s has no archive of another cluster; a repository has a folder whose name is "
-			        "32 hexadecimal digits",
-			        o->repo);
-		else
-			log_err("the repository has no other cluster's archive: load the lost one's recovery kit with "
-			        "`ddb kit load`, or name its archive with --repo");
-		code = DDB_EXIT_NEGATIVE;
-	} else if (code == 0 && c.n > 1) {
-		code = ask_for_one(&c);
-	} else if (code == 0) {
-		memcpy(id, c.v->id, CLUSTERS_ID_DIGITS);
+		*out = predecessor_view(a, named);
+	} else if (code == 0 && (code = list_clusters(&c)) == 0) {
+		read_manifests(&c);
+		leave_out(&c, is_unused);
+		leave_out(&c, is_replaced);
+		*is_unsure |= leave_out(&c, is_locked);
+		code = choose_one(&c, o, out);
 	}
 	free(c.v);
 	return code;

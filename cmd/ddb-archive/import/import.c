@@ -196,7 +196,7 @@ static int write_piece(struct import *m)
 {
 	struct table_fill *f = table_fill_begin(m->r->a, &m->to);
 	struct cur c = cur_of(buf_view(&m->piece));
-	int code = 0, ended;
+	int code = 0;
 
 	for (uint64_t i = 1; !cur_done(&c) && code == 0; i++) {
 		struct bytes key = cur_lenbytes(&c), item = cur_lenbytes(&c);
@@ -204,12 +204,11 @@ static int write_piece(struct import *m)
 		if (last_version_of(m->newest, key) == i)
 			code = table_fill_item(f, item);
 	}
-	ended = table_fill_end(f);
+	code = table_fill_end(f, code);
 	last_version_free(m->newest);
 	m->newest = last_version_new();
 	m->number = 0;
 	buf_clear(&m->piece);
-	code = code != 0 ? code : ended;
 	return code == 0 && (m->over || clock_ms() >= m->r->pause_until_ms) ? put_step(m) : code;
 }
 

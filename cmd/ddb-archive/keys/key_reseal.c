@@ -1,13 +1,11 @@
 #include "keys/key_reseal.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/fault.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "folder/upload.h"
@@ -17,11 +15,15 @@
 #include "prune/sweep.h"
 
 #define AT_ONCE 16
+/* Of one commit.  A run that is killed loses so much work. */
+#define BATCH_ROWS_MAX 256
+#define BATCH_BYTES_MAX ((uint64_t)256 << 20)
 
-struct reseal {
-	const struct row_list *rows;
+struct reseal { /* one batch */
 	uint64_t key_id;
-	struct row_list *staged; /* one list for each row, with its replacement or empty */
+	struct row_list rows;
+	uint64_t bytes, largest;
+	struct row_list staged[BATCH_ROWS_MAX]; /* one list for each row, with its replacement or empty */
 };
 
 /*
@@ -30,8 +32,8 @@ struct reseal {
  */
 static int copy_object(struct archive *a, size_t i, void *arg)
 {
-	const struct reseal *s = arg;
-	struct manifest_row row = row_list_at(s->rows, i);
+	struct reseal *s = arg;
+	struct manifest_row row = row_list_at(&s->rows, i);
 	struct buf raw = { 0 };
 	enum repo_result r = upload_get(a, &row, &raw);
 	int code = 0;
@@ -69,8 +71,8 @@ static int replace_rows(struct archive *a, void *arg)
 	const struct reseal *s = arg;
 	int code = 0;
 
-	for (size_t i = 0; i < s->rows->n && code == 0; i++) {
-		struct manifest_row old = row_list_at(s->rows, i);
+	for (size_t i = 0; i < s->rows.n && code == 0; i++) {
+		struct manifest_row old = row_list_at(&s->rows, i);
 
 		if (s->staged[i].n > 0)
 			code = replace_row(a, &old, row_list_at(&s->staged[i], 0));
@@ -78,24 +80,48 @@ static int replace_rows(struct archive *a, void *arg)
 	return code;
 }
 
-int key_reseal_rows(struct archive *a, const struct row_list *rows, uint64_t key_id)
+/* The batch is empty afterwards. */
+static int reseal_batch(struct archive *a, struct reseal *s)
 {
-	struct reseal s = { rows, key_id, NULL };
-	size_t largest = 1;
-	int code;
+	int code = workers_run_large(a, s->rows.n, AT_ONCE, 2 * s->largest + 1, copy_object, s);
 
-	if (rows->n == 0)
-		return 0;
-	s.staged = mem_new(rows->n * sizeof *s.staged);
-	for (size_t i = 0; i < rows->n; i++)
-		largest = MAX(largest, row_list_at(rows, i).bytes);
-	code = workers_run_large(a, rows->n, AT_ONCE, 2 * largest, copy_object, &s);
 	fault_hit("rewrite.uploaded");
 	if (code == 0)
-		code = folder_commit(a, replace_rows, &s);
+		code = folder_commit(a, replace_rows, s);
 	fault_hit("rewrite.replaced");
-	for (size_t i = 0; i < rows->n; i++)
-		row_list_fini(&s.staged[i]);
-	free(s.staged);
+	for (size_t i = 0; i < s->rows.n; i++)
+		row_list_fini(&s->staged[i]);
+	row_list_fini(&s->rows);
 	return code;
+}
+
+/* The key of an object from format 1 is unknown.  It may be newer, and an object must not go back to an older one. */
+static bool has_older_key(const struct archive *a, const struct manifest_row *row, uint64_t key_id)
+{
+	return row->object != NULL && (row->key_id != KEYRING_UNKNOWN || key_id == repo_key(a->repo)) &&
+	       repo_key_age(a->repo, row->key_id) > repo_key_age(a->repo, key_id);
+}
+
+int key_reseal_run(struct archive *a, const char *prefix, uint64_t key_id,
+                   int (*after_batch)(struct archive *a, void *arg, uint64_t bytes), void *arg)
+{
+	struct rows r = rows_begin(a, "%s", prefix);
+
+	while (r.code == 0) {
+		struct reseal s = { .key_id = key_id };
+
+		while (s.rows.n < BATCH_ROWS_MAX && s.bytes < BATCH_BYTES_MAX && rows_next(&r))
+			if (has_older_key(a, &r.row, key_id)) {
+				row_list_put(&s.rows, &r.row);
+				s.bytes += r.row.bytes;
+				s.largest = MAX(s.largest, r.row.bytes);
+			}
+		if (s.rows.n == 0 || r.code != 0) {
+			row_list_fini(&s.rows);
+			break;
+		}
+		if ((r.code = reseal_batch(a, &s)) == 0 && after_batch != NULL)
+			r.code = after_batch(a, arg, s.bytes);
+	}
+	return rows_end(&r);
 }

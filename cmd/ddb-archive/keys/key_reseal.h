@@ -3,13 +3,15 @@
 #define ARCHIVE_KEYS_KEY_RESEAL_H
 
 #include "format/archive.h"
-#include "manifest/row_list.h"
 
 /*
- * Upload the objects concurrently, and enter them in one commit, which marks the old ones as expired.  A row stays as
- * it is if another process has changed it meanwhile, or if its object is damaged, missing, or needs a missing key.  The
- * folder must have a manifest.  Returns 0, or an exit code after logging why.
+ * Reseal the rows with this prefix whose objects are plain or have an older key.  The objects of a batch are uploaded
+ * concurrently, and entered in one commit, which marks the old ones as expired.  A row stays as it is if another
+ * process has changed it meanwhile, or if its object is damaged, missing, or needs a missing key.
+ * after_batch may be NULL.  It gets the size of the batch, and ends the run by returning an exit code.
+ * The folder must have a manifest.  Returns 0, or an exit code after logging why.
  */
-int key_reseal_rows(struct archive *a, const struct row_list *rows, uint64_t key_id);
+int key_reseal_run(struct archive *a, const char *prefix, uint64_t key_id,
+                   int (*after_batch)(struct archive *a, void *arg, uint64_t bytes), void *arg);
 
 #endif

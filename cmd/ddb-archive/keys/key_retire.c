@@ -42,24 +42,6 @@ static int move_manifest(struct archive *a, void *arg)
 	return code;
 }
 
-/* Whoever can read the manifest has its key.  An object from format 1 may have a newer one, and must not go back. */
-static int move_access_records(struct archive *a)
-{
-	struct rows r = rows_begin(a, "access/");
-	struct row_list old = { .n = 0 };
-	struct folder_info info;
-
-	r.code = folder_info(a, &info);
-	while (rows_next(&r))
-		if (r.row.object != NULL && (r.row.key_id != KEYRING_UNKNOWN || info.key_id == repo_key(a->repo)) &&
-		    repo_key_age(a->repo, r.row.key_id) > repo_key_age(a->repo, info.key_id))
-			row_list_put(&old, &r.row);
-	if (r.code == 0)
-		r.code = key_reseal_rows(a, &old, info.key_id);
-	row_list_fini(&old);
-	return rows_end(&r);
-}
-
 int key_retire_commits(struct archive *a)
 {
 	struct folder_info info;
@@ -82,7 +64,7 @@ int key_retire_run(struct archive *a)
 	if (code != 0 || info.is_legacy || repo_key(a->repo) == KEYRING_NONE)
 		return code;
 	code = folder_commit(a, move_manifest, NULL);
-	if (code == 0)
-		code = move_access_records(a);
+	if (code == 0 && (code = folder_info(a, &info)) == 0) /* whoever can read the manifest has its key */
+		code = key_reseal_run(a, "access/", info.key_id, NULL, NULL);
 	return code == 0 ? key_retire_commits(a) : code;
 }

@@ -5,7 +5,6 @@
 #include "base/log.h"
 #include "crypto/host_keys.h"
 #include "folder/folder.h"
-#include "folder/rows.h"
 #include "format/predecessor.h"
 #include "home/home.h"
 #include "keys/key_reseal.h"
@@ -17,11 +16,8 @@
 #include "timeline/review.h"
 #include "timeline/succession.h"
 
-/* Of one commit.  A run that is killed loses so much work. */
-#define BATCH_ROWS_MAX 256
-#define BATCH_BYTES_MAX ((uint64_t)256 << 20)
-#define SWEEP_BYTES \
-	((uint64_t)4 << 30) /* old objects are deleted at this interval, so that the archive does not double */
+/* Old objects are deleted at this interval, so that the archive does not double. */
+#define SWEEP_BYTES ((uint64_t)4 << 30)
 
 struct rewrite {
 	struct erase erase;
@@ -40,35 +36,15 @@ static int sweep_now(struct rewrite *w, struct archive *a)
 	return code;
 }
 
-static int rewrite_batch(struct rewrite *w, struct archive *a, struct row_list *batch)
+static int end_batch(struct archive *a, void *arg, uint64_t bytes)
 {
-	int code = cron_must_stop(w->erase.cron) ? DDB_EXIT_INCOMPLETE : key_reseal_rows(a, batch, repo_key(a->repo));
+	struct rewrite *w = arg;
 
-	row_list_fini(batch);
+	w->bytes += bytes;
 	cron_meter(w->erase.cron, NULL, w->bytes < w->total ? w->bytes : w->total, w->total);
-	return code == 0 && w->bytes - w->swept_bytes >= SWEEP_BYTES ? sweep_now(w, a) : code;
-}
-
-static int rewrite_rows(struct rewrite *w, struct archive *a)
-{
-	struct rows r = rows_begin(a, "%s", "");
-	struct row_list batch = { .n = 0 };
-	uint64_t batch_begins = w->bytes;
-
-	while (rows_next(&r)) {
-		if (r.row.object == NULL || r.row.key_id == repo_key(a->repo))
-			continue;
-		row_list_put(&batch, &r.row);
-		w->bytes += r.row.bytes;
-		if (batch.n == BATCH_ROWS_MAX || w->bytes - batch_begins >= BATCH_BYTES_MAX) {
-			r.code = rewrite_batch(w, a, &batch);
-			batch_begins = w->bytes;
-		}
-	}
-	if (r.code == 0)
-		r.code = rewrite_batch(w, a, &batch);
-	row_list_fini(&batch);
-	return rows_end(&r);
+	if (cron_must_stop(w->erase.cron))
+		return DDB_EXIT_INCOMPLETE;
+	return w->bytes - w->swept_bytes >= SWEEP_BYTES ? sweep_now(w, a) : 0;
 }
 
 /* An upload from before the rewrite may have an old key.  The sweep may now delete it, and no commit can enter it. */
@@ -81,7 +57,7 @@ static int renew_manifest(struct archive *a, void *first_serial)
 
 static int rewrite_manifest(struct rewrite *w, struct archive *a, uint64_t first_serial)
 {
-	int code = rewrite_rows(w, a);
+	int code = key_reseal_run(a, "", repo_key(a->repo), end_batch, w);
 
 	if (code == 0)
 		code = folder_commit(a, renew_manifest, &first_serial);
@@ -92,14 +68,14 @@ static int rewrite_manifest(struct rewrite *w, struct archive *a, uint64_t first
 
 /* --- all folders -------------------------------------------------------------------------------------------------- */
 
-static int rewrite_legacy(struct rewrite *w, struct archive *own, struct archive *a)
+static int rewrite_legacy(struct rewrite *w, struct archive *a)
 {
 	struct row_list all = { .n = 0 };
 	enum repo_result r;
 	bool purges;
 	int code;
 
-	if (w->has_plain && !home_has(own->home, HOST_KEYS_FILE) && !control_plane_allows_encryption(own)) {
+	if (w->has_plain && !home_has(a->home, HOST_KEYS_FILE) && !control_plane_allows_encryption(a)) {
 		log_err("nothing is rewritten: plain objects need a running cluster at format level %u, because an "
 		        "earlier version would find their snapshots damaged; run `ddb up` and `ddb upgrade finish`",
 		        FORMAT_LEVEL_ENCRYPTION);
@@ -118,7 +94,7 @@ static int rewrite_legacy(struct rewrite *w, struct archive *own, struct archive
 }
 
 /* The first commit converts a folder of format 1, if the cluster's level allows that. */
-static int rewrite_folder(struct rewrite *w, struct archive *own, struct archive *a)
+static int rewrite_folder(struct rewrite *w, struct archive *a)
 {
 	struct folder_info info;
 	int code = folder_commit(a, NULL, NULL);
@@ -128,7 +104,7 @@ static int rewrite_folder(struct rewrite *w, struct archive *own, struct archive
 	if (code == 0)
 		code = legacy_rewrite_marks(a);
 	if (code == 0 && info.is_legacy)
-		return rewrite_legacy(w, own, a);
+		return rewrite_legacy(w, a);
 	return code == 0 && w->total > 0 ? rewrite_manifest(w, a, info.head.serial) : code;
 }
 
@@ -144,7 +120,7 @@ static int rewrite_predecessors(struct rewrite *w, struct archive *a)
 			log_warn("the objects of cluster %s keep their keys until `ddb-archive take-over --cluster %s`",
 			         walk.view.id, walk.view.id);
 		else if (walk.code == 0 && state == SUCCESSION_TAKEN)
-			walk.code = rewrite_folder(w, a, &walk.view);
+			walk.code = rewrite_folder(w, &walk.view);
 	}
 	return predecessor_walk_end(&walk);
 }
@@ -176,7 +152,7 @@ int key_rewrite_run(struct archive *a, struct cron *cron, struct key_usage *afte
 	if (code == 0) /* a rival lacks the new key */
 		code = review_await_erasure(a, cron);
 	if (code == 0)
-		code = rewrite_folder(&w, a, a);
+		code = rewrite_folder(&w, a);
 	if (code == 0)
 		code = rewrite_predecessors(&w, a);
 	if (code == 0) {

@@ -6,7 +6,6 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "data/attr.h"
 #include "folder/commit.h"
 #include "folder/folder.h"

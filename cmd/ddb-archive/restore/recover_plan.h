@@ -39,6 +39,11 @@ struct recover_plan_table { /* times are microseconds since 1970 */
 	bool partial;   /* that replica was still being filled */
 	bool by_id;     /* it was asked for as NAME-ID */
 
+	/* For recover_read.c.  A recovered table that its cluster never archived has only an origin. */
+	struct recover_plan_table *origin; /* the table of a predecessor that it continues */
+	uint64_t fork_end;                 /* when it forked from that one; UINT64_MAX: it was recovered or rescued */
+	bool is_archived, is_continued, is_taken;
+
 	/* Set by recover_plan_make: */
 	enum recover_plan_source how;
 	uint64_t time;

@@ -17,18 +17,10 @@
 #define DELETION_US (60 * UINT64_C(1000000))   /* rounds may archive a table for so long after its final backup */
 #define ATTEMPT_US (86400 * UINT64_C(1000000)) /* a cluster that has archived for longer was in service */
 
-/* A table in one folder.  A recovered table that its cluster never archived has only an origin. */
-struct node {
-	struct recover_plan_table t;
-	struct node *origin;
-	struct source *source;
-	bool is_archived, is_continued, is_taken;
-};
-
 struct source {                  /* the folder of the lost cluster, or of a predecessor */
 	struct predecessor link; /* `end` is UINT64_MAX for the lost cluster */
-	struct node *node;
-	size_t nodes;
+	struct recover_plan_table *v;
+	size_t n;
 	struct predecessor_origin *origin;
 	size_t origins;
 	bool is_unreadable, was_in_service;
@@ -48,7 +40,8 @@ static bool is_final_backup(const struct recover_plan_table *s, const struct inv
 
 	return bytes_is(object_bytes(backup, "Type"), "SYSTEM") && s->recovery &&
 	       s->coverage.time <= end + (s->coverage.followed ? 0 : DELETION_US) &&
-	       !(rejoin_was_plain(i->definition) && rejoin_was_removed(object_bytes(backup, "Definition")));
+	       !(rejoin_state(i->definition) == GLOBAL_GONE &&
+	         rejoin_state(object_bytes(backup, "Definition")) == GLOBAL_DELETING);
 }
 
 /* Include backups that are marked as lost, because this repository may be an intact copy. */
@@ -77,8 +70,9 @@ static struct recover_plan_table table_of(const struct archive *a, struct invent
 	struct recover_plan_table s = { .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
 		                        .begins = inventory_created(i),
 		                        .coverage = i->coverage,
-		                        .global = rejoin_is_wanted(i->definition),
-		                        .partial = rejoin_was_filling(i->definition) };
+		                        .is_archived = true,
+		                        .global = rejoin_state(i->definition) <= GLOBAL_ACTIVE,
+		                        .partial = rejoin_state(i->definition) == GLOBAL_CREATING };
 	struct table t;
 
 	i->coverage = (struct coverage){ .table = i->table };
@@ -104,14 +98,13 @@ static void complete_legacy(const struct archive *a, struct recover_plan_table *
  * Limit the times of the tables by their intents.  Of a predecessor only those times count that it had when it was
  * linked.  Its tables also keep the common time that they had then, at which its successor may have got some of them.
  */
-static int limit_times(struct archive *lost, const struct recover_plan *p, const struct source *f,
-                       struct recover_plan_table *v, size_t n)
+static int limit_times(struct archive *lost, const struct recover_plan *p, struct source *f)
 {
 	uint64_t end = UINT64_MAX, common;
 	int code = f->link.end < end ? predecessor_limit_by(lost, &f->link, &end) : 0;
 
-	recover_plan_follow(v, n);
-	for (struct recover_plan_table *s = v; s < v + n; s++) {
+	recover_plan_follow(f->v, f->n);
+	for (struct recover_plan_table *s = f->v; s < f->v + f->n; s++) {
 		struct coverage *c = &s->coverage;
 
 		if (!p->inexact) {
@@ -123,25 +116,25 @@ static int limit_times(struct archive *lost, const struct recover_plan *p, const
 		if (c->dropped > end && f->link.is_fork)
 			c->dropped = 0;
 	}
-	common = recover_plan_common_time(v, n);
-	for (size_t i = 0; i < n && f->link.end < UINT64_MAX && !p->apart; i++)
-		if (v[i].coverage.followed && recover_plan_latest(&v[i], common) == common)
-			v[i].coverage.time = common;
+	common = recover_plan_common_time(f->v, f->n);
+	for (struct recover_plan_table *s = f->v; s < f->v + f->n && f->link.end < UINT64_MAX && !p->apart; s++)
+		if (s->coverage.followed && recover_plan_latest(s, common) == common)
+			s->coverage.time = common;
 	return code;
 }
 
-static struct node *find_node(const struct source *f, uint64_t table)
+static struct recover_plan_table *find_by_id(const struct source *f, uint64_t table)
 {
-	for (size_t i = 0; i < f->nodes; i++)
-		if (f->node[i].t.coverage.table == table)
-			return &f->node[i];
+	for (size_t i = 0; i < f->n; i++)
+		if (f->v[i].coverage.table == table)
+			return &f->v[i];
 	return NULL;
 }
 
 static void report_backups(struct recover_plan *p, const struct source *f, const struct records *backups)
 {
 	for (const struct record *b = backups->v; b < backups->v + backups->n; b++) {
-		const struct node *x = find_node(f, attr_number(b->item, "Table"));
+		const struct recover_plan_table *x = find_by_id(f, attr_number(b->item, "Table"));
 		struct bytes name = object_bytes(b->item, "TableName");
 		bool is_wanted = p->names_n == 0;
 
@@ -149,7 +142,7 @@ static void report_backups(struct recover_plan *p, const struct source *f, const
 			is_wanted |= bytes_is(name, p->names[i]);
 		if (b->code != 0)
 			log_err("backup %s: %s", b->id, b->why);
-		else if (is_wanted && attr_number(b->item, "Time") > 0 && (x == NULL || x->t.name == NULL))
+		else if (is_wanted && attr_number(b->item, "Time") > 0 && (x == NULL || x->name == NULL))
 			log_err("table %.*s has the backup %s, but its definition is damaged or missing",
 			        BYTES_ARG(name), b->id);
 		else
@@ -160,23 +153,24 @@ static void report_backups(struct recover_plan *p, const struct source *f, const
 
 static int by_table(const void *x, const void *y)
 {
-	return mem_order_u64(&((const struct node *)x)->t.coverage.table, &((const struct node *)y)->t.coverage.table);
+	const struct recover_plan_table *s = x, *o = y;
+
+	return mem_order_u64(&s->coverage.table, &o->coverage.table);
 }
 
 static void add_origins(struct source *f)
 {
 	for (const struct predecessor_origin *o = f->origin; o < f->origin + f->origins; o++)
-		if (find_node(f, o->table) == NULL)
-			MEM_PUSH(f->node, f->nodes, (struct node){ .t.coverage.table = o->table, .source = f });
-	if (f->nodes > 0)
-		qsort(f->node, f->nodes, sizeof *f->node, by_table);
+		if (find_by_id(f, o->table) == NULL)
+			MEM_PUSH(f->v, f->n, (struct recover_plan_table){ .coverage.table = o->table });
+	if (f->n > 0)
+		qsort(f->v, f->n, sizeof *f->v, by_table);
 }
 
 static int read_source(struct archive *lost, struct recover_plan *p, struct source *f)
 {
 	struct archive a = predecessor_view(lost, f->link.id);
 	struct records backups = { .n = 0 };
-	struct recover_plan_table *v;
 	struct inventory *all = NULL;
 	struct folder_info info;
 	size_t n = 0;
@@ -184,25 +178,23 @@ static int read_source(struct archive *lost, struct recover_plan *p, struct sour
 
 	if (code == 0 && (code = inventory_list(&a, &all, &n)) == 0 && (code = backup_list(&a, &backups)) == 0)
 		code = predecessor_origins(&a, &f->origin, &f->origins);
-	v = mem_new((n + 1) * sizeof *v);
-	for (size_t i = 0; i < n; i++) {
-		v[i] = table_of(&a, &all[i]);
+	for (struct inventory *i = all; i < all + n; i++) {
+		struct recover_plan_table s = table_of(&a, i);
+
 		if (info.is_legacy)
-			complete_legacy(&a, &v[i]);
-		add_backups(f, &v[i], &all[i], &backups);
-		v[i].coverage.followed &= v[i].coverage.dropped == 0;
-		f->was_in_service |= v[i].coverage.floor > 0 && v[i].coverage.time > v[i].coverage.floor + ATTEMPT_US;
+			complete_legacy(&a, &s);
+		add_backups(f, &s, i, &backups);
+		s.coverage.followed &= s.coverage.dropped == 0;
+		f->was_in_service |= s.coverage.floor > 0 && s.coverage.time > s.coverage.floor + ATTEMPT_US;
+		MEM_PUSH(f->v, f->n, s);
 	}
 	if (code == 0)
-		code = limit_times(lost, p, f, v, n);
-	for (size_t i = 0; i < n; i++)
-		MEM_PUSH(f->node, f->nodes, (struct node){ v[i], .source = f, .is_archived = true });
+		code = limit_times(lost, p, f);
 	if (f->link.end == UINT64_MAX)
 		report_backups(p, f, &backups);
 	add_origins(f);
 	records_fini(&backups);
 	inventory_free(all, n);
-	free(v);
 	return code;
 }
 
@@ -241,49 +233,50 @@ static int read_sources(struct archive *lost, struct sources *all)
 }
 
 /* A table that is missing in a folder which can be read has expired. */
-static void connect_origin(const struct sources *all, struct node *x, const struct predecessor_origin *o)
+static void connect_origin(const struct sources *all, const struct source *own, const struct predecessor_origin *o)
 {
-	x->t.coverage.dropped = x->t.coverage.dropped > 0 ? x->t.coverage.dropped : o->dropped;
+	struct recover_plan_table *x = find_by_id(own, o->table);
+
+	x->coverage.dropped = x->coverage.dropped > 0 ? x->coverage.dropped : o->dropped;
 	for (struct source *f = all->v; f < all->v + all->n; f++) {
-		if (strcmp(f->link.id, o->id) != 0 || f == x->source)
+		if (strcmp(f->link.id, o->id) != 0 || f == own)
 			continue;
-		if (f->is_unreadable && find_node(f, o->from) == NULL)
-			f->lacking += !x->is_archived && x->t.coverage.dropped == 0 && x->source == all->v;
-		else if ((x->origin = find_node(f, o->from)) != NULL)
+		x->fork_end = f->link.is_fork ? f->link.end : UINT64_MAX;
+		if (f->is_unreadable && find_by_id(f, o->from) == NULL)
+			f->lacking += !x->is_archived && x->coverage.dropped == 0 && own == all->v;
+		else if ((x->origin = find_by_id(f, o->from)) != NULL)
 			x->origin->is_continued = true;
 	}
 }
 
 /* The cluster may have written after its fork and before its first snapshot, and no folder has those times. */
-static bool is_after_fork(const struct node *x, uint64_t time)
+static bool is_after_fork(const struct recover_plan_table *x, uint64_t time)
 {
-	return x->is_archived && x->t.coverage.time > time && x->origin != NULL && x->origin->source->link.is_fork &&
-	       time > x->origin->source->link.end;
+	return x->is_archived && x->coverage.time > time && x->origin != NULL && time > x->fork_end;
 }
 
 /*
- * The node whose folder has the table as of that time: x, or one that it continues.  NULL: none has the table at all.
+ * The table whose folder has that time: x, or one that it continues.  NULL: no folder has the table at all.
  */
-static struct node *find_archived(struct node *x, uint64_t time)
+static struct recover_plan_table *find_archived(struct recover_plan_table *x, uint64_t time)
 {
-	struct node *found = NULL;
+	struct recover_plan_table *found = NULL;
 
 	for (unsigned depth = 0; x != NULL && depth < PREDECESSOR_DEPTH_MAX; x = x->origin, depth++) {
-		if (x->is_archived && (found == NULL || x->t.name != NULL))
+		if (x->is_archived && (found == NULL || x->name != NULL))
 			found = x;
-		if (recover_plan_latest(&x->t, time) > 0 || recover_plan_backup(&x->t, time) > 0 ||
-		    is_after_fork(x, time))
+		if (recover_plan_latest(x, time) > 0 || recover_plan_backup(x, time) > 0 || is_after_fork(x, time))
 			break;
 	}
 	return found;
 }
 
-static bool is_name_taken(const struct sources *all, const struct node *x, uint64_t time)
+static bool is_name_taken(const struct sources *all, const struct recover_plan_table *x, uint64_t time)
 {
 	for (const struct source *f = all->v; f < all->v + all->n; f++)
-		for (const struct node *o = f->node; o < f->node + f->nodes && f != x->source; o++)
-			if (o->is_taken && o->t.name != NULL && o->t.begins <= time &&
-			    strcmp(o->t.name, x->t.name) == 0)
+		for (const struct recover_plan_table *o = f->v; o < f->v + f->n && strcmp(f->link.id, x->cluster) != 0;
+		     o++)
+			if (o->is_taken && o->name != NULL && o->begins <= time && strcmp(o->name, x->name) == 0)
 				return true;
 	return false;
 }
@@ -292,20 +285,20 @@ static bool is_name_taken(const struct sources *all, const struct node *x, uint6
  * head: a table that no later one continues.  is_had: the lost cluster had it, or was meant to get it.  The table
  * counts as dropped when its head was, whichever folder has its items.
  */
-static void take_table(const struct sources *all, struct node *head, bool is_had)
+static void take_table(const struct sources *all, const struct source *f, struct recover_plan_table *head, bool is_had)
 {
 	uint64_t time = all->p->time > 0 ? all->p->time : UINT64_MAX;
-	struct node *x = find_archived(head, time);
+	struct recover_plan_table *x = find_archived(head, time);
 
-	if (x == NULL || (head->source != all->v && (x->t.name == NULL || is_name_taken(all, x, time))))
+	if (x == NULL || (f != all->v && (x->name == NULL || is_name_taken(all, x, time))))
 		return;
 	if (is_had) {
 		x->is_taken = true;
-		x->t.coverage.dropped = head->t.coverage.dropped;
-	} else if (head->t.coverage.dropped == 0 && all->p->names_n == 0) {
+		x->coverage.dropped = head->coverage.dropped;
+	} else if (head->coverage.dropped == 0 && all->p->names_n == 0) {
 		log_warn("table %s is only in the archive of an earlier cluster, and nothing shows that the lost one "
 		         "had it; to get it, repeat this command with --cluster %s %s",
-		         x->t.name, head->source->link.id, x->t.name);
+		         x->name, f->link.id, x->name);
 	}
 }
 
@@ -317,20 +310,20 @@ static const struct source *take_tables(const struct sources *all)
 
 	for (struct source *f = all->v; f < all->v + all->n; f++)
 		for (size_t i = 0; i < f->origins; i++)
-			connect_origin(all, find_node(f, f->origin[i].table), &f->origin[i]);
+			connect_origin(all, f, &f->origin[i]);
 	for (struct source *f = all->v; f < all->v + all->n; f++) {
 		bool has_time = all->p->time > 0 && all->p->time <= f->link.end;
 
 		is_attempt &= !f->link.is_fork;
 		attempted = attempted == NULL && is_attempt ? f : attempted;
-		for (size_t i = 0; i < f->nodes; i++)
-			if (!f->node[i].is_continued)
-				take_table(all, &f->node[i], f == all->v || has_time || is_attempt);
+		for (size_t i = 0; i < f->n; i++)
+			if (!f->v[i].is_continued)
+				take_table(all, f, &f->v[i], f == all->v || has_time || is_attempt);
 		is_attempt = (f == all->v || is_attempt) && !f->was_in_service;
 		if (f->lacking > 0 && all->p->names_n == 0) {
 			log_err("%zu of the tables are left out: only cluster %s has archived them, and this "
-			        "repository "
-			        "lacks its folder, or cannot read it; copy that here, or recover them with --repo URL "
+			        "repository lacks its folder, or cannot read it; copy that here, or recover them with "
+			        "--repo URL "
 			        "--cluster %s",
 			        f->lacking, f->link.id, f->link.id);
 			all->p->incomplete = true;
@@ -349,12 +342,12 @@ int recover_read(struct archive *lost, struct recover_plan *p, char attempted[PR
 	if (older != NULL)
 		memcpy(attempted, older->link.id, PREDECESSOR_ID_DIGITS);
 	for (struct source *f = all.v + all.n; f-- > all.v;) {
-		for (struct node *x = f->node; x < f->node + f->nodes; x++)
+		for (struct recover_plan_table *x = f->v; x < f->v + f->n; x++)
 			if (x->is_taken)
-				MEM_PUSH(p->v, p->n, x->t);
+				MEM_PUSH(p->v, p->n, *x);
 			else
-				recover_plan_table_fini(&x->t);
-		free(f->node);
+				recover_plan_table_fini(x);
+		free(f->v);
 		free(f->origin);
 	}
 	free(all.v);

@@ -10,37 +10,17 @@
 #include "calls/rpc_admin.h"
 #include "calls/rpc_relay.h"
 #include "data/attr.h"
-#include "data/global.h"
 #include "data/table_policy.h"
 
 #define PEER_PATIENCE_MS 10000
 #define OR_PLAIN "; if all regions are lost, --plain restores its items as a plain table"
 
-static enum global_state state_of(struct bytes definition)
+enum global_state rejoin_state(struct bytes definition)
 {
 	struct global g;
 
-	return global_init(&g, definition) && global_is(&g) ? global_self(&g)->state : GLOBAL_GONE;
-}
-
-bool rejoin_is_wanted(struct bytes definition)
-{
-	return state_of(definition) <= GLOBAL_ACTIVE;
-}
-
-bool rejoin_was_filling(struct bytes definition)
-{
-	return state_of(definition) == GLOBAL_CREATING;
-}
-
-bool rejoin_was_removed(struct bytes definition)
-{
-	return item_check(definition) && state_of(definition) == GLOBAL_DELETING;
-}
-
-bool rejoin_was_plain(struct bytes definition)
-{
-	return state_of(definition) == GLOBAL_GONE;
+	return item_check(definition) && global_init(&g, definition) && global_is(&g) ? global_self(&g)->state
+	                                                                              : GLOBAL_GONE;
 }
 
 /* What the other regions say of the archived replica. */
@@ -81,9 +61,8 @@ static void ask_peer(const struct archive *a, const char *name, const struct glo
 }
 
 /* Joining anew would undo a removal, and any peer may be the only one that knows of it.  So all must answer. */
-static int check_membership(const struct archive *a, const struct table *t, const struct global *g)
+static int check_membership(const struct archive *a, const char *name, const struct global *g)
 {
-	char *name = mem_copy(t->name.p, t->name.n);
 	struct poll p = { .member = false };
 	const char *silent = NULL;
 	int code = DDB_EXIT_NEGATIVE;
@@ -107,34 +86,34 @@ static int check_membership(const struct archive *a, const struct table *t, cons
 		code = 0;
 	for (size_t i = 0; i < g->n; i++)
 		free(p.silent[i]);
-	free(name);
 	return code;
 }
 
-int rejoin_check(const struct archive *a, const struct table *t)
+/* Is this cluster the table's region, and do the other regions still count it as a member? */
+static int check_region(const struct archive *a, const char *name, struct bytes definition)
 {
 	struct global g;
 	int code = 0;
 
-	global_init(&g, t->definition);
+	global_init(&g, definition);
 	if (!bytes_is(g.region, a->cluster.region)) {
-		log_err("table %.*s is left out: it is the replica of a global table in region %.*s, and this cluster "
+		log_err("table %s is left out: it is the replica of a global table in region %.*s, and this cluster "
 		        "is region %s" OR_PLAIN,
-		        BYTES_ARG(t->name), BYTES_ARG(g.region), a->cluster.region);
+		        name, BYTES_ARG(g.region), a->cluster.region);
 		return DDB_EXIT_NEGATIVE;
 	}
 	for (const struct global_member *m = g.member; m < g.member + g.n; m++) {
 		char *region = mem_copy(m->region.p, m->region.n);
 
 		if (global_is_peer(&g, m) && cluster_peer(&a->cluster, region) == NULL) {
-			log_err("table %.*s is left out: it is global, and this cluster does not know its region %s; "
+			log_err("table %s is left out: it is global, and this cluster does not know its region %s; "
 			        "run `ddb region add %s URL`, and then recover it again" OR_PLAIN,
-			        BYTES_ARG(t->name), region, region);
+			        name, region, region);
 			code = DDB_EXIT_NEGATIVE;
 		}
 		free(region);
 	}
-	return code != 0 ? code : check_membership(a, t, &g);
+	return code != 0 ? code : check_membership(a, name, &g);
 }
 
 /* The archived definition, as if a peer offered it to this region as a new member. */
@@ -174,7 +153,7 @@ static void build_regional(struct item_build *b, struct bytes definition)
 }
 
 /* A new table is in use until its partitions are up. */
-static int ask_admin(struct archive *a, const struct table *t, struct admin_request request, const char *failure)
+static int ask_admin(struct archive *a, const char *name, struct admin_request request, const char *failure)
 {
 	struct wait w = wait_begin(RPC_ADMIN_PATIENCE_MS, WAIT_CLUSTER);
 	struct buf answer = { 0 };
@@ -185,35 +164,37 @@ static int ask_admin(struct archive *a, const struct table *t, struct admin_requ
 		r = rpc_admin_ask(a->link, &a->cluster, request, &answer, &m);
 	while (r == RESULT_IN_USE && wait_more(&w));
 	if (r == RESULT_NO_TABLE)
-		log_err("table %.*s: the other regions have removed this replica; in one of them, run "
-		        "`ddb replica %.*s add %s`",
-		        BYTES_ARG(t->name), BYTES_ARG(t->name), a->cluster.region);
+		log_err("table %s: the other regions have removed this replica; in one of them, run "
+		        "`ddb replica %s add %s`",
+		        name, name, a->cluster.region);
 	else if (r != RESULT_OK)
-		log_err("table %.*s %s: %.*s", BYTES_ARG(t->name), failure,
+		log_err("table %s %s: %.*s", name, failure,
 		        BYTES_ARG(m.text.n > 0 ? m.text : bytes_str(result_info(r)->name)));
 	buf_fini(&answer);
 	return r == RESULT_OK ? 0 : DDB_EXIT_NEGATIVE;
 }
 
-int rejoin_table(struct archive *a, const struct table *t)
+int rejoin_table(struct archive *a, const char *name, const struct table *t, bool dry_run)
 {
 	struct msg_global_edit edit = { .action = MSG_GLOBAL_MERGE };
 	struct item_build b;
-	int code;
+	int code = check_region(a, name, t->definition);
 
+	if (code != 0 || dry_run)
+		return code;
 	item_build_init(&b);
 	build_offer(&b, t->definition);
 	edit.body = item_build_view(&b);
-	code = ask_admin(a, t, admin_global(t->name, &edit), "cannot be created");
+	code = ask_admin(a, name, admin_global(t->name, &edit), "cannot be created");
 	item_build_reset(&b);
 	build_regional(&b, t->definition);
 	if (code == 0)
-		code = ask_admin(a, t, admin_update(t->name, item_build_view(&b)),
+		code = ask_admin(a, name, admin_update(t->name, item_build_view(&b)),
 		                 "lacks its tags, resource policy, recovery and protection");
 	if (code == 0)
-		log_warn("table %.*s is global, so it was created empty, and is being filled from the other regions; "
-		         "see `ddb replica %.*s`",
-		         BYTES_ARG(t->name), BYTES_ARG(t->name));
+		log_warn("table %s is global, so it was created empty, and is being filled from the other regions; "
+		         "see `ddb replica %s`",
+		         name, name);
 	item_build_fini(&b);
 	return code;
 }

@@ -6,17 +6,16 @@
 #ifndef ARCHIVE_RESTORE_REJOIN_H
 #define ARCHIVE_RESTORE_REJOIN_H
 
+#include "data/global.h"
 #include "data/table.h"
 #include "format/archive.h"
 
-bool rejoin_is_wanted(struct bytes definition);   /* it was global, and was not about to leave */
-bool rejoin_was_filling(struct bytes definition); /* then the archive has only a part of its items */
-bool rejoin_was_removed(struct bytes definition); /* a peer had asked for its deletion */
-bool rejoin_was_plain(struct bytes definition);
+enum global_state rejoin_state(struct bytes definition); /* of its own replica; GLOBAL_GONE: it is a plain table */
 
-/* t: the archived table.  Both return 0, or an exit code after logging why. */
-int rejoin_table(struct archive *a, const struct table *t);
-/* Is this cluster the table's region, and do the other regions still count it as a member? */
-int rejoin_check(const struct archive *a, const struct table *t);
+/*
+ * t: the archived table.  This cluster must be its region, and the other regions must still count it as a member.  A dry
+ * run checks only that.  Returns 0, or an exit code after logging why.
+ */
+int rejoin_table(struct archive *a, const char *name, const struct table *t, bool dry_run);
 
 #endif

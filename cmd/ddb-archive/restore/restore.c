@@ -151,21 +151,6 @@ static int load_partition(struct archive *own, size_t i, void *arg)
 	return code == STOPPED ? 0 : code;
 }
 
-/* The ids and names of another cluster's tables mean other tables here. */
-static bool is_from_here(const struct archive *a, struct bytes restore)
-{
-	struct bytes cluster = object_bytes(restore, "Cluster");
-
-	return cluster.n == 0 || bytes_is(cluster, a->id);
-}
-
-static struct archive source_archive(const struct archive *a, struct bytes restore)
-{
-	struct bytes cluster = object_bytes(restore, "Cluster");
-
-	return cluster.n == PREDECESSOR_ID_DIGITS ? predecessor_view(a, (const char *)cluster.p) : *a;
-}
-
 static int check_whole(struct archive *a, const struct table *t, uint64_t time)
 {
 	struct buf end = { 0 };
@@ -204,113 +189,103 @@ static int check_before_fork(struct archive *a, const char *folder, uint64_t tim
 		"the cluster has begun a new timeline, and that time may be another copy's; restore the table again");
 }
 
-/* Make the restore time final.  A backup's time already is; any other may only have been promised by former leaders. */
-static int finalize_time(struct archive *a, struct bytes restore)
+/*
+ * The agent has accepted a time that only former leaders may have promised.  So archive the source up to it.  The ids
+ * and names of another cluster's tables mean other tables here.
+ */
+static int finalize_time(struct archive *a, const struct archive *from, uint64_t table, uint64_t time)
 {
-	uint64_t time = attr_number(restore, "Time");
-	struct pitr p = { .groups = 0 };
+	struct pitr p;
 	int code = 0;
 
-	if (is_from_here(a, restore) && object_bytes(restore, "Backup").n == 0 &&
-	    pitr_table(a, attr_number(restore, "Table"), &p) == 0 && push_until(a, p.table.name, p.table.id, time) == 0)
+	if (strcmp(from->id, a->id) != 0)
+		return check_before_fork(a, from->id, time);
+	if (pitr_table(a, table, &p) == 0 && push_until(a, p.table.name, table, time) == 0)
 		code = guard_has_diverged(a) ? DDB_EXIT_WINDOW : check_whole(a, &p.table, time);
 	pitr_fini(&p);
 	return code;
 }
 
 /* restore: the attribute of the table's definition.  *damaged: the archive is damaged or unreadable. */
-static int fill_from(struct archive *a, const struct location *to, struct bytes restore, bool *damaged)
+static int fill_from(struct archive *from, const struct location *to, struct bytes restore, bool *damaged)
 {
-	struct archive from = source_archive(a, restore);
 	struct pitr p;
 	struct filling f = { &p, attr_number(restore, "Time"), .lock = PTHREAD_MUTEX_INITIALIZER };
-	int code = pitr_table(&from, attr_number(restore, "Table"), &p);
+	int code = pitr_table(from, attr_number(restore, "Table"), &p);
 
 	if (code == DDB_EXIT_NEGATIVE)
-		archive_error(a, code, "table %.*s: the definition of its source in the archive is damaged or missing",
+		archive_error(from, code,
+		              "table %.*s: the definition of its source in the archive is damaged or missing",
 		              BYTES_ARG(to->table.name));
-	if (code == 0 && attr_number(restore, "Exact") > 0 &&
-	    (f.code = history_check(a, &p.coverage, p.table.name, COVERAGE_CLOCK, f.time)) != 0)
-		code = f.code;
+	if (code == 0 && attr_number(restore, "Exact") > 0)
+		code = f.code = history_check(from, &p.coverage, p.table.name, COVERAGE_CLOCK, f.time);
 	if (code == 0) {
-		struct archive writer = archive_borrow(a); /* the threads of all partitions use it in turn */
+		struct archive writer = archive_borrow(from); /* the threads of all partitions use it in turn */
 
 		fault_hit("restore.fill");
 		f.load = table_fill_begin(&writer, to);
-		code = pitr_each_partition(&from, &p, load_partition, &f);
+		code = pitr_each_partition(from, &p, load_partition, &f);
 		if (code == 0)
-			code = f.code = table_fill_end(f.load);
+			code = f.code = table_fill_end(f.load, 0);
 		else
-			table_fill_abandon(f.load);
+			table_fill_end(f.load, code);
 		if (code == f.code)
-			archive_pass_why(a, writer.why);
+			archive_pass_why(from, writer.why);
 		archive_give_back(&writer);
 	}
-	*damaged = f.code == 0 && (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO) &&
-	           is_from_here(a, restore);
+	*damaged = f.code == 0 && (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO);
 	pitr_fini(&p);
 	return code;
 }
 
 /* Mark a lost backup before deleting the table, so that a client who sees the failure does not find it AVAILABLE. */
-static int fill_table(struct archive *a, const char *name, const struct location *to, struct bytes restore,
-                      bool for_agent)
+static int fill_table(struct archive *a, const char *name, const struct location *to, bool for_agent)
 {
-	struct bytes arn = object_bytes(restore, "Backup");
-	int code = for_agent ? finalize_time(a, restore) : 0;
-	struct archive from = source_archive(a, restore);
+	struct reporter *reporter =
+		reporter_open(a, (struct reporter_subject){ .kind = ADMIN_JOB_FILL, .id = name, .shown = name });
+	struct bytes restore = attr_map(to->table.definition, "Restore"), cluster = object_bytes(restore, "Cluster");
+	struct archive from = cluster.n == PREDECESSOR_ID_DIGITS ? predecessor_view(a, (const char *)cluster.p) : *a;
+	uint64_t table = attr_number(restore, "Table"), time = attr_number(restore, "Time");
+	int code = for_agent && object_bytes(restore, "Backup").n == 0 ? finalize_time(a, &from, table, time) : 0;
 	bool damaged = false;
 	char *why;
 
-	if (code == 0 && for_agent && arn.n == 0 && !is_from_here(a, restore))
-		code = check_before_fork(a, from.id, attr_number(restore, "Time"));
 	if (code == 0)
-		code = fill_from(a, to, restore, &damaged);
+		code = fill_from(&from, to, restore, &damaged);
 	why = mem_str(archive_why(a, code));
-	if (damaged && (for_agent || archive_is_configured(a)))
-		verify_restore(&from, attr_number(restore, "Table"), attr_number(restore, "Time"));
+	if (damaged && strcmp(from.id, a->id) == 0 && (for_agent || archive_is_configured(a)))
+		verify_restore(&from, table, time);
 	code = open_or_delete(a, name, &to->table, code, why);
 	free(why);
+	reporter_close(reporter);
 	return code;
 }
 
-static int locate_target(struct archive *a, const char *name, struct location *to)
-{
-	enum result found = locate_table(a->link, &a->cluster, name, to);
-
-	if (found == RESULT_OK)
-		return 0;
-	return archive_error(a, found == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE, "table %s: %s",
-	                     name, found == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
-}
-
 /* for_agent: the time is not final yet. */
-static int fill_locked(struct archive *a, const char *name, bool for_agent)
+static int resume_locked(struct archive *a, const char *name, bool for_agent, const char *give_up)
 {
 	struct location to;
-	struct value restore;
-	int code = locate_target(a, name, &to);
+	enum result found = locate_table(a->link, &a->cluster, name, &to);
+	int code = 0;
 
-	if (code != 0)
-		return code;
-	if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore)) {
-		struct reporter *reporter = reporter_open(
-			a, (struct reporter_subject){ .kind = ADMIN_JOB_FILL, .id = name, .shown = name });
-
-		code = fill_table(a, name, &to, restore.body, for_agent);
-		reporter_close(reporter);
-	}
+	if (found != RESULT_OK)
+		return archive_error(a, found == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE,
+		                     "table %s: %s", name,
+		                     found == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
+	if (to.table.restoring)
+		code = give_up != NULL ? open_or_delete(a, name, &to.table, DDB_EXIT_NEGATIVE, give_up)
+		                       : fill_table(a, name, &to, for_agent);
 	locate_fini(&to);
 	return code;
 }
 
-int restore_fill(struct archive *a, const char *name)
+int restore_resume(struct archive *a, const char *name, const char *give_up)
 {
 	int fd, code = lock_table(a, name, &fd);
 
 	if (code != 0)
 		return code;
-	code = fill_locked(a, name, true);
+	code = resume_locked(a, name, true, give_up);
 	close(fd);
 	return code;
 }
@@ -326,41 +301,24 @@ int restore_table(struct archive *a, const struct pitr *p, uint64_t time, const 
 		return code;
 	code = create_table(a, p, time, name, whole);
 	if (code == 0)
-		code = fill_locked(a, name, false);
+		code = resume_locked(a, name, false, NULL);
 	close(fd);
 	return code;
 }
 
-/* --- jobs that have failed ---------------------------------------------------------------------------------------- */
-
-int restore_give_up(struct archive *a, const char *name, const char *why)
-{
-	struct location to;
-	int fd, code = lock_table(a, name, &fd);
-
-	if (code != 0)
-		return code;
-	code = locate_target(a, name, &to);
-	if (code == 0) {
-		code = to.table.restoring ? open_or_delete(a, name, &to.table, DDB_EXIT_NEGATIVE, why) : 0;
-		locate_fini(&to);
-	}
-	close(fd);
-	return code;
-}
+/* --- imports ------------------------------------------------------------------------------------------------------ */
 
 int restore_end_import(struct job_state *r)
 {
 	struct bytes table = object_bytes(object_bytes(r->asked, "Definition"), "TableName");
 	char *name = mem_copy(table.p, table.n);
-	struct value restore;
 	struct location to;
 	enum result found = locate_table(r->a->link, &r->a->cluster, name, &to);
 	int code = found == RESULT_OK || found == RESULT_NO_TABLE ? 0 : DDB_EXIT_UNAVAILABLE;
 
 	if (found == RESULT_OK) {
-		if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore) &&
-		    bytes_is(object_bytes(restore.body, "Import"), strrchr(r->dir, '/') + 1) &&
+		if (bytes_is(object_bytes(attr_map(to.table.definition, "Restore"), "Import"),
+		             strrchr(r->dir, '/') + 1) &&
 		    (code = job_notice_claim(r->a, table)) == 0)
 			code = open_or_delete(r->a, name, &to.table, r->steps > 0 ? 0 : DDB_EXIT_NEGATIVE, "");
 		locate_fini(&to);

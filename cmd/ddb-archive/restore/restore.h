@@ -17,11 +17,11 @@
 int restore_table(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole);
 /*
  * Fill a table that has the attribute Restore; leave any other alone.  If the source's archive turns out to be damaged,
- * repair it (repair.h).
+ * record that (verify/verify.h).
+ * Unless give_up is NULL, delete the table instead, and return DDB_EXIT_NEGATIVE.  autoadmin gives that reason to
+ * clients that ask for it.
  */
-int restore_fill(struct archive *a, const char *name);
-/* Delete such a table; autoadmin gives the reason to clients that ask for it.  Returns DDB_EXIT_NEGATIVE when done. */
-int restore_give_up(struct archive *a, const char *name, const char *why);
+int restore_resume(struct archive *a, const char *name, const char *give_up);
 
 /*
  * Clean up after an import.  If its table is still closed, open it with the items that it has, or delete it if the

@@ -5,7 +5,6 @@
 #include "data/table.h"
 #include "data/table_policy.h"
 #include "data/warm.h"
-#include "format/object.h"
 
 static bool is_deleting(struct bytes index)
 {

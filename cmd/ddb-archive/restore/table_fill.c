@@ -180,8 +180,7 @@ int table_fill_item(struct table_fill *f, struct bytes item)
 	return send_items(f, b);
 }
 
-/* If code is not 0, send nothing more. */
-static int finish_load(struct table_fill *f, int code)
+int table_fill_end(struct table_fill *f, int code)
 {
 	for (size_t i = 0; i < f->to->parts; i++) {
 		struct batch *b = f->open[i];
@@ -207,14 +206,4 @@ static int finish_load(struct table_fill *f, int code)
 	free(f->open);
 	free(f);
 	return code;
-}
-
-int table_fill_end(struct table_fill *f)
-{
-	return finish_load(f, 0);
-}
-
-void table_fill_abandon(struct table_fill *f)
-{
-	finish_load(f, DDB_EXIT_INCOMPLETE);
 }

@@ -13,7 +13,7 @@ struct table_fill;
 
 struct table_fill *table_fill_begin(const struct archive *a, const struct location *to);
 int table_fill_item(struct table_fill *f, struct bytes item); /* 0, or an exit code after logging why */
-int table_fill_end(struct table_fill *f);      /* writes the rest, waits, and frees f; returns likewise */
-void table_fill_abandon(struct table_fill *f); /* frees f without sending the rest */
+/* Write the rest unless code is a failure, wait, and free f.  Returns that failure, or one of its own. */
+int table_fill_end(struct table_fill *f, int code);
 
 #endif
