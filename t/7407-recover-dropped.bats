@@ -69,6 +69,18 @@ first_life() {
 	assert_equal "$(contents)" 'kept=1 prices=old private=1'
 }
 
+@test "recover: a table with recovery counts as dropped from its final backup on" {
+	new_cluster a
+	fill kept 1 on
+	fill prices old on
+	ddb drop prices --yes
+	take_time
+	ddb down
+	new_cluster b
+	ddb-archive recover --to-time "$TIME"
+	assert_equal "$(contents)" 'kept=1'
+}
+
 # bats test_tags=long
 @test "recover: a time of a predecessor gives the tables of that time, and a later drop of an inherited table counts" {
 	new_cluster a

@@ -60,7 +60,7 @@ static void add_backups(struct source *f, struct recover_plan_table *s, const st
 		last = b->item;
 		f->was_in_service |= bytes_is(object_bytes(last, "Type"), "USER");
 	}
-	if (s->coverage.dropped == 0 && s->name != NULL && is_final_backup(s, i, last))
+	if (s->name != NULL && is_final_backup(s, i, last))
 		s->coverage.dropped = MAX(s->coverage.time, attr_number(last, "Time")) + 1;
 }
 
