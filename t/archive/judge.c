@@ -258,7 +258,7 @@ void judge_release(struct site *s, const struct model_table *t, const struct par
 		return;
 	world.running = NULL;
 	judge_open(&a, s);
-	must_read(&a, chain_load(&a, t->id, p->group, &c));
+	must_read(&a, chain_load(&a, t->id, p->group, 0, &c));
 	if (c.next < p->released && p->released > p->base + 1)
 		world_fail("release: the log of %" PRIu64 " is released before slot %" PRIu64 ", and archived before %" PRIu64, p->group,
 		           p->released, c.next);

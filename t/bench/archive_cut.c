@@ -46,7 +46,7 @@ static int enter_chain(struct archive *a, void *chain)
 static int write_log(struct cut *k, struct segment_log log, struct bytes entries)
 {
 	struct chain c;
-	int code = chain_load(log.a, log.table, log.group, &c);
+	int code = chain_load(log.a, log.table, log.group, 0, &c);
 
 	for (uint64_t left = k->segments; left > 0 && code == 0;) {
 		uint64_t n = k->merge_every > 0 && left > k->merge_every ? k->merge_every : 1;
@@ -69,7 +69,7 @@ static int cut_partition(struct cut *k, uint64_t table, const struct inventory_g
 	const struct segment_log log = { &k->a, table, g->group };
 	struct buf entries = { 0 };
 	struct chain c;
-	int code = chain_load(&k->a, table, g->group, &c);
+	int code = chain_load(&k->a, table, g->group, 0, &c);
 
 	if (code == 0 && c.next - c.snapshot < k->segments) {
 		log_err("partition %" PRIu64 " has only %" PRIu64 " entries", g->group, c.next - c.snapshot);

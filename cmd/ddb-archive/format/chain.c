@@ -143,7 +143,7 @@ static void note_stored(struct chain *c, uint64_t last_row)
 	c->stored = (struct chain_stored){ c->next, c->whole, c->snapshot, .last_row = last_row };
 }
 
-int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out)
+int chain_load(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out)
 {
 	int code = load_beginning(a, table, group, first, out);
 
@@ -151,11 +151,6 @@ int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t
 		code = load_log(a, out);
 	note_stored(out, out->stored.last_row);
 	return code;
-}
-
-int chain_load(struct archive *a, uint64_t table, uint64_t group, struct chain *out)
-{
-	return chain_load_split(a, table, group, 0, out);
 }
 
 void chain_fini(struct chain *c)
@@ -187,71 +182,61 @@ uint64_t chain_time_before(struct archive *a, const struct chain *c, uint64_t li
 
 /* --- staging ------------------------------------------------------------------------------------------------------ */
 
-struct contents {
-	uint64_t last, whole, quiet;
-	uint64_t first_time, last_time;
-	struct bytes entries; /* none: a gap */
-};
-
-bool chain_is_gap(struct bytes head)
+struct chain_entries chain_scan(struct bytes entries)
 {
-	return attr_number(head, "Whole") > attr_number(head, "Last");
-}
-
-/* Set the segment's last slot, times and quiet count from its entries.  Returns false if they are malformed. */
-static bool scan_entries(struct contents *s, uint64_t first)
-{
-	struct cur c = cur_of(s->entries);
+	struct chain_entries s = { .first_commit = UINT64_MAX };
 	struct entry e;
-	uint64_t n;
 
-	for (n = 0; !c.bad && !cur_done(&c); n++) {
+	for (struct cur c = cur_of(entries); !cur_done(&c); s.count++) {
 		if (!entry_get(cur_lenbytes(&c), &e))
-			return false;
-		s->last_time = e.timestamp;
-		s->quiet = e.type == ENTRY_WRITE || e.type == ENTRY_SPLIT ? 0 : s->quiet + 1;
-		if (n == 0)
-			s->first_time = e.timestamp;
+			return (struct chain_entries){ .first_commit = UINT64_MAX };
+		s.first_time = s.count == 0 ? e.timestamp : s.first_time;
+		s.last_time = e.timestamp;
+		s.quiet = e.type == ENTRY_WRITE || e.type == ENTRY_SPLIT ? 0 : s.quiet + 1;
+		s.first_commit = e.commit > 0 ? MIN(s.first_commit, e.commit) : s.first_commit;
+		s.last_commit = MAX(s.last_commit, e.commit);
 	}
-	s->last = first + n - 1;
-	return !c.bad && n > 0;
+	return s;
 }
 
-static void begin_head(const struct chain *c, const struct contents *s, struct item_build *head)
+static void begin_head(const struct chain *c, const struct chain_entries *s, bool is_gap, struct item_build *head)
 {
+	uint64_t quiet = s->quiet == s->count ? c->quiet + s->quiet : s->quiet;
+
 	item_build_init(head);
 	item_build_item(head);
 	attr_put_u64(head, "Table", c->table);
 	attr_put_u64(head, "Group", c->group);
 	attr_put_u64(head, "First", c->next);
-	attr_put_u64(head, "Last", s->last);
-	attr_put_u64(head, "Whole", s->whole);
+	attr_put_u64(head, "Last", c->next + s->count - 1);
+	attr_put_u64(head, "Whole", is_gap ? c->next + s->count : c->whole);
 	attr_put_u64(head, "FirstTime", s->first_time);
 	attr_put_u64(head, "LastTime", s->last_time);
-	if (s->quiet > 0)
-		attr_put_u64(head, "Quiet", s->quiet);
+	if (quiet > 0)
+		attr_put_u64(head, "Quiet", quiet);
 }
 
-static int stage_segment(struct archive *a, struct chain *c, const struct contents *s)
+/* Without entries, the segment is a gap of s->count slots. */
+static int stage_segment(struct archive *a, struct chain *c, const struct chain_entries *s, struct bytes entries)
 {
 	char *key = mem_fmt(CHAIN_DIR "log/%016" PRIx64, c->table, c->group, c->next);
-	bool has_object = s->entries.n > INLINE_BYTES_MAX || (s->entries.n > 0 && s->quiet <= s->last - c->next);
+	bool has_object = entries.n > INLINE_BYTES_MAX || (entries.n > 0 && s->quiet < s->count);
 	struct folder_info folder;
 	struct item_build head;
 	struct buf raw = { 0 };
 	int code = folder_info(a, &folder);
 
-	begin_head(c, s, &head);
+	begin_head(c, s, entries.n == 0, &head);
 	if (folder.is_legacy) {
 		attr_put_u64(&head, "Number", c->number + 1);
 		item_build_name(&head, BYTES_LIT("Before"));
 		item_build_b(&head, (struct bytes){ c->before, sizeof c->before });
-	} else if (!has_object && s->entries.n > 0) {
-		item_build_name(&head, BYTES_LIT("Entries")), item_build_b(&head, s->entries);
+	} else if (!has_object && entries.n > 0) {
+		item_build_name(&head, BYTES_LIT("Entries")), item_build_b(&head, entries);
 	}
 	item_build_close(&head);
 	if (code == 0 && (has_object || folder.is_legacy)) {
-		object_make_as(archive_has_level(a) ? OBJECT_ZSTD : OBJECT_ZLIB, &head, s->entries, &raw);
+		object_make_as(archive_has_level(a) ? OBJECT_ZSTD : OBJECT_ZLIB, &head, entries, &raw);
 		code = legacy_upload_store(a, &(struct upload){ key, item_build_view(&head), buf_view(&raw), 0 },
 		                           &c->staged);
 	} else if (code == 0) {
@@ -260,7 +245,7 @@ static int stage_segment(struct archive *a, struct chain *c, const struct conten
 	if (code == 0) {
 		advance_past(c, item_build_view(&head), buf_view(&raw));
 		c->bytes += raw.n;
-		c->staged_bytes += has_object ? s->entries.n : 0;
+		c->staged_bytes += has_object ? entries.n : 0;
 	}
 	item_build_fini(&head);
 	buf_fini(&raw);
@@ -270,21 +255,20 @@ static int stage_segment(struct archive *a, struct chain *c, const struct conten
 
 int chain_add_entries(struct archive *a, struct chain *c, struct bytes entries)
 {
-	struct contents s = { .whole = c->whole, .quiet = c->quiet, .entries = entries };
+	const struct chain_entries s = chain_scan(entries);
 
-	if (!scan_entries(&s, c->next))
+	if (s.count == 0)
 		return archive_error(a, DDB_EXIT_NEGATIVE,
 		                     "partition %" PRIu64 ", slot %" PRIu64 ": the node sent malformed entries",
 		                     c->group, c->next);
-	return stage_segment(a, c, &s);
+	return stage_segment(a, c, &s, entries);
 }
 
 int chain_add_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after)
 {
 	uint64_t time = MAX(after, c->time);
 
-	return stage_segment(
-		a, c, &(struct contents){ .last = slot - 1, .whole = slot, .first_time = time, .last_time = time });
+	return stage_segment(a, c, &(struct chain_entries){ slot - c->next, time, .last_time = time }, BYTES_NONE);
 }
 
 void chain_add_snapshot(struct chain *c, const struct row_list *parts, struct bytes end)

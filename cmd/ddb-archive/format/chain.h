@@ -49,10 +49,11 @@ struct chain {
 	uint64_t found; /* private: `next` in the manifest that chain_check has seen */
 };
 
-/* Call chain_fini in either case. */
-int chain_load(struct archive *a, uint64_t table, uint64_t group, struct chain *out);
-/* The same for a child partition that needs no snapshot, because its parent is archived up to slot `first`. */
-int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out);
+/*
+ * first: for a child partition that needs no snapshot, the slot up to which its parent is archived; otherwise 0.  Call
+ * chain_fini in either case.
+ */
+int chain_load(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out);
 void chain_fini(struct chain *c); /* discards what is staged */
 
 /* Is the log of a child unbroken since the split?  Then its parent's archive serves as its first snapshot. */
@@ -76,6 +77,15 @@ int chain_find_snapshot(struct archive *a, uint64_t table, uint64_t group, uint6
 /* The latest time up to `limit` at which a segment begins or ends; 0: there is none, or it cannot be read. */
 uint64_t chain_time_before(struct archive *a, const struct chain *c, uint64_t limit);
 
+struct chain_entries {
+	uint64_t count; /* 0 if one is malformed */
+	uint64_t first_time, last_time;
+	uint64_t quiet;                     /* how many of the last ones change no row */
+	uint64_t first_commit, last_commit; /* commit timestamps; UINT64_MAX and 0 if there is none */
+};
+
+struct chain_entries chain_scan(struct bytes entries); /* each with a length prefix */
+
 /*
  * Stage a segment with the entries from slot c->next on: at least one, each with a length prefix.  In a folder of
  * format 1 it counts at once, and the result is CHAIN_OUTDATED if another process was faster.
@@ -92,7 +102,5 @@ void chain_add_intent(struct chain *c, uint64_t first, uint64_t last);
 int chain_check(struct archive *a, struct chain *c);
 int chain_enter(struct archive *a, const struct chain *c);
 void chain_settle(struct chain *c);
-
-bool chain_is_gap(struct bytes head); /* of a segment */
 
 #endif

@@ -23,7 +23,7 @@ struct follow {
 	struct archive *a;
 	struct signals stop;
 	struct round round;
-	struct push_progress progress;
+	_Atomic uint64_t progress_ms;
 	struct follow_lease lease;
 	struct follow_snapshots snapshots;
 	bool failing;    /* in the last round; another host may do better */
@@ -86,7 +86,7 @@ static void run_round(struct follow *f)
 	}
 	if (code == 0)
 		follow_report_lag(f->a, f->round.tables);
-	push_progress_note(&f->progress);
+	push_note_progress(&f->progress_ms);
 	follow_report_health(f->round.tables, f->access_failures);
 	f->failing = code != 0 || f->access_failures > 0 || has_failing_table(f);
 	if (f->failing)
@@ -98,7 +98,7 @@ static void stand_by(struct follow *f)
 {
 	for (struct round_table *t = f->round.tables; t != NULL; t = t->hh.next)
 		round_forget(t);
-	push_progress_note(&f->progress);
+	push_note_progress(&f->progress_ms);
 	follow_report_health(NULL, 0);
 	health_pipe_send(HEALTH_PIPE_GAPS, "");
 	settings_archive_note_reach(f->a->home, 0);
@@ -121,7 +121,7 @@ static void rest(struct follow *f, uint64_t until_ms)
 int follow_run(struct archive *a, char *const *options)
 {
 	static const int signals[] = { SIGTERM, SIGINT, 0 };
-	struct follow f = { .a = a, .progress.noted_ms = clock_ms(), .snapshots.options = options };
+	struct follow f = { .a = a, .progress_ms = clock_ms(), .snapshots.options = options };
 	int code = signals_open(&f.stop, signals);
 
 	if (code != 0)
@@ -129,7 +129,7 @@ int follow_run(struct archive *a, char *const *options)
 	follow_lease_init(&f.lease, a);
 	job_become_parent();
 	round_init(&f.round, a);
-	f.round.progress = &f.progress;
+	f.round.progress_ms = &f.progress_ms;
 	if (folder_refresh(a) != 0) /* an archive that cannot be read is an error from the start */
 		code = DDB_EXIT_UNAVAILABLE;
 	while (code == 0 && !signals_asked(&f.stop)) {

@@ -5,24 +5,26 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/fault.h"
 #include "base/mem.h"
 #include "base/wait.h"
 #include "data/attr.h"
-#include "data/lineage.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "folder/tables.h"
+#include "format/health_pipe.h"
 #include "format/workers.h"
 #include "pitr/pitr.h"
-#include "push/leader.h"
 #include "push/push_commit.h"
+#include "push/replicas.h"
 #include "push/snapshot.h"
 
 #define LOCK_PACE WAIT_PACE(1, 200) /* most transactions release their locks within milliseconds */
 #define SPLIT_MS 30000              /* time for memds to learn of a split */
 #define LAG_US 10000000u            /* how far a partition may lag until the next push_run */
+#define PROGRESS_MS 1000            /* at most so often the agent is told */
 #define ATTEMPTS_MAX 8              /* each is wasted only if another process has changed the table's archive */
 
 /* --- the state ---------------------------------------------------------------------------------------------------- */
@@ -68,6 +70,14 @@ bool push_has_staged(const struct push *p)
 uint64_t push_recovery_since(const struct table *t)
 {
 	return t->recovery ? attr_number(attr_map(t->definition, "Recovery"), "Since") * 1000 : UINT64_MAX;
+}
+
+void push_note_progress(_Atomic uint64_t *noted_ms)
+{
+	if (noted_ms != NULL && clock_ms() - *noted_ms >= PROGRESS_MS) {
+		*noted_ms = clock_ms();
+		health_pipe_send(HEALTH_PIPE_PROGRESS, "");
+	}
 }
 
 int push_lock(struct archive *a, const char *table)
@@ -238,13 +248,16 @@ static int push_one(struct archive *a, size_t i, void *arg)
 	const struct push_part o = {
 		a, p, &p->location.part[i], &p->chain[i], &all->lock, p->large != NULL ? p->large : &all->large
 	};
+	struct pushed *part = &all->part[i];
 	int code;
 
-	if (all->part[i].is_large != all->is_second_turn)
+	if (part->is_large != all->is_second_turn)
 		return 0;
-	code = push_part_run(&o, all->is_second_turn, &all->part[i].time);
-	all->part[i].is_large = code == PUSH_PART_LARGE;
-	return code == PUSH_PART_LARGE ? 0 : code;
+	code = o.c->next > 0 ? push_part_catch_up(&o, &part->time) : 0;
+	if (code == 0)
+		code = snapshot_if_due(&o, all->is_second_turn, &part->time);
+	part->is_large = code == SNAPSHOT_LARGE;
+	return part->is_large ? 0 : code;
 }
 
 /* Stage every partition once.  *time is the earliest up to which they are complete. */
@@ -354,10 +367,10 @@ static int stage_until(struct archive *a, struct push *p, uint64_t time)
 			continue;
 		}
 		if (w.end_ms == 0) /* the first push may have taken snapshots, which is no waiting */
-			w = wait_begin(LEADER_LOCK_MS, LOCK_PACE);
+			w = wait_begin(REPLICAS_LOCK_MS, LOCK_PACE);
 		if (!rpc_retry(a->link, &w))
 			return archive_error(a, DDB_EXIT_UNAVAILABLE, "table %.*s: %s",
-			                     BYTES_ARG(p->location.table.name), leader_why(RESULT_CONFLICT));
+			                     BYTES_ARG(p->location.table.name), replicas_why(RESULT_CONFLICT));
 	}
 }
 

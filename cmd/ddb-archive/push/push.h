@@ -12,7 +12,6 @@
 #include "format/chain.h"
 #include "push/leap.h"
 #include "push/push_ahead.h"
-#include "push/push_progress.h"
 
 #define PUSH_AT_ONCE 32              /* tables, or partitions with little to archive */
 #define PUSH_LARGE_AT_ONCE 4         /* partitions that may each hold a full object in memory */
@@ -31,12 +30,12 @@ struct push { /* may be run repeatedly */
 	uint64_t version; /* of the archived definition; 0: unknown */
 
 	/* Set by the caller. */
-	uint64_t wanted;                /* advance partitions that are behind this time */
-	bool final;                     /* also advance those whose log has no entry that late */
-	bool snapshot;                  /* snapshot each partition that has changed */
-	bool log_only;                  /* take no snapshot */
-	struct push_progress *progress; /* for the agent; else NULL */
-	sem_t *large;                   /* a round's (round.h); it counts down from PUSH_LARGE_AT_ONCE */
+	uint64_t wanted;               /* advance partitions that are behind this time */
+	bool final;                    /* also advance those whose log has no entry that late */
+	bool snapshot;                 /* snapshot each partition that has changed */
+	bool log_only;                 /* take no snapshot */
+	_Atomic uint64_t *progress_ms; /* for push_note_progress */
+	sem_t *large;                  /* a round's (round.h); it counts down from PUSH_LARGE_AT_ONCE */
 	/* NULL, or an edit that shares the commit of push_finalize.  It may run several times, like any other. */
 	int (*edit)(struct archive *a, void *arg);
 	void *arg;
@@ -69,6 +68,8 @@ uint64_t push_slots(const struct push *p);  /* as in struct coverage */
 uint64_t push_earliest(const struct push *p);
 bool push_has_staged(const struct push *p);
 uint64_t push_recovery_since(const struct table *t); /* when it was turned on; UINT64_MAX: it is off */
+/* Tell the agent that the work goes on, unless noted_ms is NULL or recent.  Any thread may call this. */
+void push_note_progress(_Atomic uint64_t *noted_ms);
 
 /*
  * Serialize the processes of one home that take snapshots of a table, so that they do not repeat each other's work.

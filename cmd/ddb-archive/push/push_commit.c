@@ -10,7 +10,10 @@
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "folder/tables.h"
+#include "push/replicas.h"
 
+#define STAGED_BYTES_MAX (4u << 20) /* with so much a partition does not wait for the commit of its table */
+#define STAGED_ROWS_MAX 8
 #define DEFINITION_KEY "t/%016" PRIx64 "/def/%016" PRIx64
 
 static bool is_legacy(struct archive *a)
@@ -68,6 +71,13 @@ static int enter_chain(struct archive *a, const struct chain *c, struct coverage
 bool push_commit_begins_period(const struct coverage *row)
 {
 	return row->floor == 0 || coverage_range_at(row, COVERAGE_GAP, COVERAGE_OPEN - 1) != NULL;
+}
+
+static void settle_chain(const struct push_part *o)
+{
+	chain_settle(o->c);
+	if (o->c->stored.next > 0)
+		replicas_keep(o, o->c->stored.next, true);
 }
 
 uint64_t push_commit_losses(const struct coverage *row)
@@ -214,10 +224,8 @@ static void settle_table(struct archive *a, struct push *p, const struct coverag
 	p->floor = row->floor;
 	p->restorable_time = row->time;
 	p->losses = push_commit_losses(row);
-	for (size_t i = 0; i < p->location.parts; i++) {
-		chain_settle(&p->chain[i]);
-		push_part_release(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i], .lock = NULL });
-	}
+	for (size_t i = 0; i < p->location.parts; i++)
+		settle_chain(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i], .lock = NULL });
 	push_ahead_settle(a, p);
 }
 
@@ -314,16 +322,19 @@ static int commit_part(struct part_commit *c)
 {
 	int code = folder_commit(c->o->a, edit_part, c);
 
-	if (code == 0) {
-		chain_settle(c->o->c);
-		push_part_release(c->o);
-	}
+	if (code == 0)
+		settle_chain(c->o);
 	return code;
 }
 
 int push_commit_part(const struct push_part *o)
 {
 	return commit_part(&(struct part_commit){ o, .has_gap = false });
+}
+
+int push_commit_if_much(const struct push_part *o)
+{
+	return o->c->staged_bytes >= STAGED_BYTES_MAX || o->c->staged.n >= STAGED_ROWS_MAX ? push_commit_part(o) : 0;
 }
 
 int push_commit_gap(const struct push_part *o, uint64_t limit, uint64_t *news)

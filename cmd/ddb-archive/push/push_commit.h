@@ -20,8 +20,9 @@ int push_commit(struct archive *a, struct push *p, int (*edit)(struct archive *a
 
 /* Commit one chain, while other threads work on the others.  No time advances.  May return CHAIN_OUTDATED. */
 int push_commit_part(const struct push_part *o);
+int push_commit_if_much(const struct push_part *o); /* the same, but only if much is staged */
 /*
- * The same, and exclude the times after the table's restorable time, or after `limit` if that is earlier, until the
+ * Commit it, and exclude the times after the table's restorable time, or after `limit` if that is earlier, until the
  * next snapshots.  *news: since when, if an operator must be told; else 0.
  */
 int push_commit_gap(const struct push_part *o, uint64_t limit, uint64_t *news);

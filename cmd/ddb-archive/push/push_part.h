@@ -1,4 +1,4 @@
-/* push_part: brings the archive of one partition up to date. */
+/* push_part: stages the log of one partition. */
 #ifndef ARCHIVE_PUSH_PUSH_PART_H
 #define ARCHIVE_PUSH_PUSH_PART_H
 
@@ -11,30 +11,21 @@ struct push_part {
 	struct push *p; /* its table */
 	struct location_part *at;
 	struct chain *c;
-	/* Only push_part_run needs these. */
+	/* Only staging needs these. */
 	pthread_mutex_t *lock; /* for what it changes in *p */
 	sem_t *large;          /* limits the partitions that hold more than one response of a node */
 };
 
-/* Functions that return int return 0, or an exit code after logging why. */
-
-#define PUSH_PART_LARGE (-4) /* instead of an exit code */
+/*
+ * These return 0, or an exit code after logging why, or CHAIN_OUTDATED: try again with the chains of the current
+ * manifest.
+ */
 
 /* Replace the chain by the manifest's, and check that the cluster's log continues it, and is not another history. */
 int push_part_load(const struct push_part *o);
-/*
- * Stage all chosen entries, and a snapshot if one is due.  The partition is then complete up to *restorable_time.
- * Other results:
- *   SNAPSHOT_SPLIT   try again when the new partitions are known
- *   CHAIN_OUTDATED   try again with the chains of the current manifest
- *   PUSH_PART_LARGE  the snapshot needs much memory; try again with may_be_large
- */
-int push_part_run(const struct push_part *o, bool may_be_large, uint64_t *restorable_time);
-void push_part_release(const struct push_part *o); /* let the replicas delete the entries that are committed */
-/*
- * Of the transactions that have committed by now, the archive has this partition's part up to the returned commit
- * timestamp, which is at most `wanted`.  0: that is unknown.
- */
-uint64_t push_part_prove(const struct push_part *o, uint64_t wanted);
+/* Stage all chosen entries.  The log is then complete up to *restorable_time, which is 0 (unknown) after a split. */
+int push_part_log(const struct push_part *o, uint64_t *restorable_time);
+/* The same, and have the leader append an entry if o->p->wanted, or a snapshot that is due, needs one. */
+int push_part_catch_up(const struct push_part *o, uint64_t *restorable_time);
 
 #endif

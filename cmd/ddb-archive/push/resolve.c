@@ -6,7 +6,11 @@
 #include "base/mem.h"
 #include "folder/tables.h"
 #include "format/workers.h"
-#include "push/push_part.h"
+#include "push/replicas.h"
+
+#define READS_MAX 512
+#define TRIES 4
+#define PAUSE_MS 3
 
 /* NULL: the table is not followed. */
 static const struct resolve_table *find_table(const struct resolve *r, uint64_t id)
@@ -38,6 +42,58 @@ static void add_intent(struct resolve *r, uint64_t table, const struct coverage_
 	r->wanted = MAX(r->wanted, i->last);
 }
 
+/*
+ * Read the chosen entries from *from on, and lower *limit to before their commits.  Returns the time up to which the
+ * leader's log is complete with them, or 0.
+ */
+static uint64_t read_unarchived(const struct push_part *o, uint64_t *from, uint64_t *limit)
+{
+	struct buf answer = { 0 };
+	struct msg_log_part m;
+	uint64_t upto = UINT64_MAX, time = 0;
+
+	for (unsigned i = 0; *from <= upto; i++) {
+		struct chain_entries e;
+
+		if (i == READS_MAX || replicas_read(o, *from, REPLICAS_READ_BYTES, &answer, &m) != RESULT_OK ||
+		    m.first != *from || replicas_have_split(o, &m)) {
+			*limit = 0;
+			break;
+		}
+		if (i == 0) {
+			upto = m.chosen;
+			time = m.time;
+		}
+		e = chain_scan(m.entries);
+		*limit = MIN(*limit, e.first_commit - 1);
+		*from += e.count;
+	}
+	buf_fini(&answer);
+	return time;
+}
+
+/*
+ * Of the transactions that have committed by now, the archive has this partition's part up to the returned commit
+ * timestamp, which is at most `wanted`.  0: that is unknown.
+ *
+ * The locks of a committed transaction are chosen.  So this partition still holds them, which keeps the leader's time
+ * before the commit timestamp, or its log has their release.  A write in flight also holds that time back for a moment.
+ */
+static uint64_t prove_part(const struct push_part *o, uint64_t wanted)
+{
+	uint64_t from = o->c->next, complete = 0;
+
+	for (unsigned i = 0; from > 0 && i < TRIES && complete < wanted; i++) {
+		uint64_t time;
+
+		if (i > 0)
+			rpc_rest(o->a->link, i * PAUSE_MS);
+		time = read_unarchived(o, &from, &wanted);
+		complete = MAX(complete, time);
+	}
+	return MIN(complete, wanted);
+}
+
 static int prove_table(struct archive *a, size_t k, void *arg)
 {
 	const struct resolve *r = arg;
@@ -45,8 +101,7 @@ static int prove_table(struct archive *a, size_t k, void *arg)
 	uint64_t time = p != NULL ? r->wanted : 0;
 
 	for (size_t i = 0; time > 0 && i < p->location.parts; i++)
-		time = push_part_prove(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i], .lock = NULL },
-		                       time);
+		time = prove_part(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i], .lock = NULL }, time);
 	r->table[k].own = time;
 	return 0;
 }

@@ -75,8 +75,8 @@ static int list_tables(struct round *r)
 
 	for (t = r->tables; t != NULL; t = t->hh.next)
 		t->listed = t->confirmed = false;
-	code = r->progress != NULL ? control_plane_follow(r->a, list_table, r)
-	                           : control_plane_followed_tables(r->a, list_table, r);
+	code = r->progress_ms != NULL ? control_plane_follow(r->a, list_table, r)
+	                              : control_plane_followed_tables(r->a, list_table, r);
 	HASH_ITER(hh, r->tables, t, next)
 		if (code == 0 && !t->listed)
 			remove_table(r, t);
@@ -134,7 +134,7 @@ static int begin_table(struct round *r, struct archive *own, struct round_table 
 
 	t->p.log_only = true;
 	t->p.large = &r->large;
-	t->p.progress = r->progress;
+	t->p.progress_ms = r->progress_ms;
 	code = push_begin(own, t->name, &t->p);
 	t->begun = code == 0 && t->p.location.table.id == t->id;
 	if (!t->begun)

@@ -29,9 +29,9 @@ struct round_table {
 
 struct round {
 	struct archive *a;
-	struct round_table *tables;     /* uthash by id */
-	struct push_progress *progress; /* set by a caller that archives continuously */
-	int access_code;                /* of archiving the users, roles and keys in this round */
+	struct round_table *tables;    /* uthash by id */
+	_Atomic uint64_t *progress_ms; /* set by a caller that archives continuously */
+	int access_code;               /* of archiving the users, roles and keys in this round */
 	/* private */
 	sem_t large;
 	struct push_access access;

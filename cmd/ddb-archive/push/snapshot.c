@@ -1,6 +1,5 @@
 #include "push/snapshot.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -11,14 +10,18 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "folder/tables.h"
 #include "folder/upload.h"
+#include "format/health_pipe.h"
 #include "format/progress.h"
 #include "format/workers.h"
-#include "push/leader.h"
 #include "push/push_commit.h"
+#include "push/replicas.h"
 
-#define PAGE_BYTES (128u << 10) /* the leader serves no client while it fills a page */
-#define TURN_US_MAX 20000       /* a longer page waits for a disk or an election, and holds nobody up */
+#define SNAPSHOT_AFTER_US 86400000000u    /* daily, so that a restore replays at most a day of log */
+#define SNAPSHOT_AFTER_BYTES (256u << 20) /* of segments, or half the last snapshot if that is more */
+#define PAGE_BYTES (128u << 10)           /* the leader serves no client while it fills a page */
+#define TURN_US_MAX 20000                 /* a longer page waits for a disk or an election, and holds nobody up */
 #define PART_BYTES (4u << 20)
 #define SMALL_BYTES (64u << 10)
 #define PARTS_AT_ONCE 4
@@ -29,7 +32,6 @@
 struct taking {
 	const struct push_part *o;
 	struct chain began; /* as it was at the start; its `next` is the snapshot's slot */
-	int (*between)(const struct push_part *o);
 	_Atomic uint64_t bytes;
 	_Atomic bool over; /* all items are read, or a thread has failed */
 
@@ -37,7 +39,7 @@ struct taking {
 	struct row_list stored;   /* the rows of the parts */
 	struct buf last, answer;
 	uint64_t parts, count;
-	uint64_t between_ms; /* when `between` is due */
+	uint64_t between_ms; /* when the log is to be staged again */
 	double covered;      /* the share of the key range that is read */
 };
 
@@ -47,18 +49,12 @@ struct copier {
 	struct buf items, raw;
 };
 
-static void copier_fini(struct copier *c)
-{
-	buf_fini(&c->items);
-	buf_fini(&c->raw);
-}
-
 static int fail(const struct archive *a, const struct taking *t, enum result r)
 {
 	if (r == RESULT_NO_GROUP)
 		return SNAPSHOT_SPLIT;
 	return archive_error(a, DDB_EXIT_UNAVAILABLE, "table %.*s, partition %" PRIu64 ": the snapshot failed: %s",
-	                     BYTES_ARG(t->o->p->location.table.name), t->o->at->group, leader_why(r));
+	                     BYTES_ARG(t->o->p->location.table.name), t->o->at->group, replicas_why(r));
 }
 
 /* Each object names its table, group and slot, so that verify detects one stored under a wrong name. */
@@ -203,10 +199,20 @@ static int take_part(struct taking *t, struct copier *c)
 	return 0;
 }
 
-static int call_between(struct taking *t)
+/* The nodes keep the log of a table without recovery only while they are reminded. */
+static void hold_logs(const struct push_part *o)
 {
-	int code = t->between(t->o);
+	replicas_keep(o, o->c->stored.next > 0 ? o->c->stored.next : o->c->whole, false);
+}
 
+/* The log is archived between the parts, however long the snapshot takes. */
+static int push_meanwhile(struct taking *t)
+{
+	uint64_t restorable_time;
+	int code = push_part_log(t->o, &restorable_time);
+
+	if (code == 0)
+		hold_logs(t->o);
 	t->between_ms = clock_ms() + BETWEEN_MS;
 	return code;
 }
@@ -218,7 +224,7 @@ static int copy_part(struct taking *t, struct copier *c)
 
 	pthread_mutex_lock(&t->scanning);
 	if (c->a == t->o->a && t->parts > 0 && !t->over && clock_ms() >= t->between_ms)
-		code = call_between(t);
+		code = push_meanwhile(t);
 	if (code == 0)
 		code = take_part(t, c);
 	if (code != 0)
@@ -229,28 +235,33 @@ static int copy_part(struct taking *t, struct copier *c)
 	return code == 0 && c->items.n > 0 ? put_part(t, c, number) : code;
 }
 
+/* Copy parts until the scan is over, or only one. */
+static int copy_some(struct archive *own, struct taking *t, bool only_one)
+{
+	struct copier c = { .a = own };
+	int code;
+
+	while ((code = copy_part(t, &c)) == 0 && !t->over && !only_one)
+		;
+	if (code != 0)
+		t->over = true;
+	buf_fini(&c.items);
+	buf_fini(&c.raw);
+	return code;
+}
+
 static int copy_parts(struct archive *own, size_t i, void *arg)
 {
-	struct taking *t = arg;
-	struct copier c = { .a = own };
-	int code = 0;
-
 	(void)i;
-	while (code == 0 && !t->over)
-		code = copy_part(t, &c);
-	t->over = true;
-	copier_fini(&c);
-	return code;
+	return copy_some(own, arg, false);
 }
 
 /* Most partitions have one part.  And in format 1 two processes could otherwise each win a part, and both give up. */
 static int copy_all(struct taking *t)
 {
-	struct copier first = { .a = t->o->a };
-	int code = copy_part(t, &first);
+	int code = copy_some(t->o->a, t, true);
 
-	copier_fini(&first);
-	if (code != 0 || t->over)
+	if (t->over)
 		return code;
 	return workers_run_large(t->o->a, PARTS_AT_ONCE, PARTS_AT_ONCE, PART_COPIES * PART_BYTES, copy_parts, t);
 }
@@ -261,13 +272,26 @@ static int copy_all(struct taking *t)
  */
 static int leave_slot(struct taking *t)
 {
-	const struct leader l = { t->o->a->link, t->began.table, t->o->at };
 	uint64_t newest;
-	enum result r = leader_advance(&l, 0, &newest);
+	enum result r = replicas_advance(t->o, 0, &newest);
 
 	if (r == RESULT_OK)
-		r = leader_advance(&l, newest + 1, &newest);
+		r = replicas_advance(t->o, newest + 1, &newest);
 	return r == RESULT_OK ? CHAIN_OUTDATED : fail(t->o->a, t, r);
+}
+
+static enum result read_complete_time(const struct taking *t, uint64_t *time)
+{
+	struct msg_log_part m = { .time = 0 };
+	struct buf answer = { 0 };
+	enum result r = replicas_read(t->o, t->began.stored.next > 0 ? t->began.stored.next : t->began.next, 0, &answer,
+	                              &m);
+
+	if (r == RESULT_OK && replicas_have_split(t->o, &m))
+		r = RESULT_NO_GROUP;
+	*time = m.time;
+	buf_fini(&answer);
+	return r;
 }
 
 /*
@@ -276,23 +300,18 @@ static int leave_slot(struct taking *t)
  */
 static enum result read_time(struct taking *t, uint64_t *time)
 {
-	const struct leader l = { t->o->a->link, t->began.table, t->o->at };
-	uint64_t end = clock_ms() + LEADER_LOCK_MS, newest, complete = 0;
-	enum result r = leader_advance(&l, 0, &newest);
+	uint64_t end = clock_ms() + REPLICAS_LOCK_MS, newest, complete = 0;
+	enum result r = replicas_advance(t->o, 0, &newest);
 
 	for (unsigned i = 0; r == RESULT_OK && (complete == 0 || complete < newest); i++) {
 		rpc_rest(t->o->a->link, i);
 		if (i == STALLED_TRIES) /* a new leader's clock may be behind */
-			r = leader_advance(&l, newest, time);
+			r = replicas_advance(t->o, newest, time);
 		if (r == RESULT_OK)
-			r = clock_ms() < end
-			            ? leader_complete(&l,
-			                              t->began.stored.next > 0 ? t->began.stored.next : t->began.next,
-			                              &complete)
-			            : RESULT_CONFLICT;
+			r = clock_ms() < end ? read_complete_time(t, &complete) : RESULT_CONFLICT;
 	}
 	if (r == RESULT_OK)
-		r = leader_advance(&l, 0, &newest);
+		r = replicas_advance(t->o, 0, &newest);
 	/*
 	 * A further snapshot does not take the time `complete`: a clock that is a day ahead makes snapshots due, and all
 	 * partitions would then advance to it.  But it is later than the newest entry, which may be that of a backup.
@@ -315,7 +334,7 @@ static int add_end(struct taking *t)
 		return fail(t->o->a, t, r);
 	if (chain_awaits_snapshot(&t->began))
 		chain_add_intent(c, time, time);
-	code = chain_awaits_snapshot(&t->began) ? push_commit_part_first(t->o) : t->between(t->o);
+	code = chain_awaits_snapshot(&t->began) ? push_commit_part_first(t->o) : push_meanwhile(t);
 	if (code != 0 || c->next < t->began.next)
 		return code != 0 ? code : CHAIN_OUTDATED;
 	begin_head(t, &head);
@@ -336,9 +355,9 @@ static int add_end(struct taking *t)
 	return 0;
 }
 
-int snapshot_take(const struct push_part *o, int (*between)(const struct push_part *o))
+static int stage_snapshot(const struct push_part *o)
 {
-	struct taking t = { o, *o->c, between, .scanning = PTHREAD_MUTEX_INITIALIZER };
+	struct taking t = { o, *o->c, .scanning = PTHREAD_MUTEX_INITIALIZER };
 	int code = copy_all(&t);
 
 	if (code == DDB_EXIT_BUSY)
@@ -352,4 +371,85 @@ int snapshot_take(const struct push_part *o, int (*between)(const struct push_pa
 	buf_fini(&t.last);
 	buf_fini(&t.answer);
 	return code;
+}
+
+/* --- when to take one --------------------------------------------------------------------------------------------- */
+
+/* now: by the leader's clock. */
+static bool is_due(const struct push_part *o, uint64_t now)
+{
+	const struct chain *c = o->c;
+	uint64_t most = c->snapshot_bytes / 2 > SNAPSHOT_AFTER_BYTES ? c->snapshot_bytes / 2 : SNAPSHOT_AFTER_BYTES;
+	bool wanted = o->p->snapshot || now > c->snapshot_time + SNAPSHOT_AFTER_US;
+
+	return c->due || c->broken || c->snapshot == 0 || c->whole > c->snapshot || c->bytes > most ||
+	       (c->next > c->snapshot + c->quiet && wanted);
+}
+
+/*
+ * A chain begins after all chosen entries.  If another process begins it too, the first commit wins.  In format 1 both
+ * would count, so we look again: a process that has begun earlier and shows nothing yet is still to push its log.
+ */
+static int begin_chain(const struct push_part *o)
+{
+	struct buf answer = { 0 };
+	struct msg_log_part now;
+	enum result r = replicas_read(o, UINT64_MAX, 0, &answer, &now);
+	int code = r == RESULT_OK ? push_part_load(o) : replicas_failed(o, r);
+
+	buf_fini(&answer);
+	if (code != 0 || o->c->next > 0)
+		return code != 0 ? code : CHAIN_OUTDATED;
+	o->c->next = o->c->whole = now.chosen + 1;
+	return 0;
+}
+
+/*
+ * The table's times must be interrupted before a snapshot that no log leads to.  Usually a gap has done that.  But an
+ * archive of format 1 may have lost objects, or have a gap without a record.  A caller who asks for a snapshot because
+ * of damage keeps its own record.
+ */
+static int exclude_lost_times(const struct push_part *o)
+{
+	const struct chain *c = o->c;
+	bool has_log_before = c->first > 0 || (c->snapshot > 0 && c->whole > c->snapshot);
+	struct coverage row;
+	uint64_t news;
+	int code = tables_get(o->a, c->table, &row);
+
+	if (code == 0 && row.floor > 0 && !c->due && coverage_range_at(&row, COVERAGE_LOST, COVERAGE_OPEN - 1) == NULL)
+		code = push_commit_gap(o, has_log_before ? UINT64_MAX : c->snapshot_time, &news);
+	if (code == 0 && row.floor > 0 && c->snapshot == 0 && c->first == 0)
+		health_pipe_send(HEALTH_PIPE_DAMAGE, "a partition has lost its snapshots"); /* and perhaps backups */
+	coverage_fini(&row);
+	return code;
+}
+
+static int take_snapshot(const struct push_part *o, uint64_t *restorable_time)
+{
+	int code = o->c->next == 0 ? begin_chain(o) : 0;
+
+	if (code == 0 && chain_awaits_snapshot(o->c))
+		code = exclude_lost_times(o);
+	if (code != 0)
+		return code;
+	hold_logs(o);
+	code = stage_snapshot(o);
+	if (code == 0)
+		code = push_commit_part_first(o);
+	if (code == 0)
+		code = push_commit_if_much(o);
+	return code == 0 ? push_part_log(o, restorable_time) : code;
+}
+
+int snapshot_if_due(const struct push_part *o, bool may_be_large, uint64_t *restorable_time)
+{
+	if (!is_due(o, *restorable_time))
+		return 0;
+	if (!o->p->log_only)
+		return may_be_large || snapshot_is_small(o) ? take_snapshot(o, restorable_time) : SNAPSHOT_LARGE;
+	pthread_mutex_lock(o->lock);
+	o->p->due = true;
+	pthread_mutex_unlock(o->lock);
+	return 0;
 }

@@ -8,13 +8,16 @@
 
 #include "push/push_part.h"
 
-#define SNAPSHOT_SPLIT (-2) /* instead of an exit code: the partition was split meanwhile */
+/* Instead of an exit code: */
+#define SNAPSHOT_SPLIT (-2) /* the partition was split meanwhile; try again when the new ones are known */
+#define SNAPSHOT_LARGE (-4) /* the snapshot needs much memory; try again with may_be_large */
 
 bool snapshot_is_small(const struct push_part *o); /* it would take little time and memory */
 /*
- * Stage a snapshot at slot o->c->next.  Returns 0, SNAPSHOT_SPLIT, CHAIN_OUTDATED, or an exit code after logging why.
- *   between  called between parts, on this thread, so that the log is archived however long this takes
+ * If a snapshot is due, stage it at slot o->c->next, and the log after it; with log_only, set o->p->due instead.  The
+ * log is complete up to *restorable_time, both before and afterwards.  Returns 0, one of the above, CHAIN_OUTDATED, or
+ * an exit code after logging why.
  */
-int snapshot_take(const struct push_part *o, int (*between)(const struct push_part *o));
+int snapshot_if_due(const struct push_part *o, bool may_be_large, uint64_t *restorable_time);
 
 #endif

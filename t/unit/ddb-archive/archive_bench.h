@@ -87,7 +87,7 @@ static inline struct chain chain_of_bench(void)
 {
 	struct chain c;
 
-	CHECK_INT(chain_load(&bench, TABLE, bench_group, &c), 0);
+	CHECK_INT(chain_load(&bench, TABLE, bench_group, 0, &c), 0);
 	return c;
 }
 
@@ -104,7 +104,7 @@ static inline int commit_chain(struct chain *c, int code)
 	if (code == 0)
 		code = folder_commit(&bench, enter_chain_of_bench, c);
 	chain_settle(c);
-	return code == CHAIN_OUTDATED ? chain_load_split(&bench, c->table, c->group, c->first, c) : code;
+	return code == CHAIN_OUTDATED ? chain_load(&bench, c->table, c->group, c->first, c) : code;
 }
 
 static inline int chain_append(struct archive *a, struct chain *c, struct bytes entries)

@@ -19,7 +19,7 @@ static struct chain begin(void)
 	struct chain c;
 
 	put_snapshot(1, 500, NULL, 0);
-	CHECK_INT(chain_load(&bench, TABLE, bench_group, &c), 0);
+	CHECK_INT(chain_load(&bench, TABLE, bench_group, 0, &c), 0);
 	CHECK_INT(c.next, 1);
 	return c;
 }

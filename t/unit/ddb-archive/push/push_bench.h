@@ -51,7 +51,7 @@ static inline void check_unbroken(uint64_t end)
 	CHECK(rows_next(&snapshots) && archive_match(rows_rest(&snapshots), "#/end", &next));
 	while (rows_next(&r) && rows_load_head(&r) == REPO_OK) {
 		CHECK(attr_number(r.row.head, "First") <= next);
-		CHECK(!chain_is_gap(r.row.head));
+		CHECK(attr_number(r.row.head, "Whole") <= attr_number(r.row.head, "Last"));
 		next = MAX(next, attr_number(r.row.head, "Last") + 1);
 	}
 	CHECK(next >= end);

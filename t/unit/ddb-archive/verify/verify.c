@@ -401,7 +401,7 @@ TEST(a_gap_is_listed_with_the_time_that_cannot_be_had)
 	bench_open_at(0);
 	put_definition(BYTES_NONE, NULL);
 	put_snapshot(1, 500, NULL, 0);
-	CHECK_INT(chain_load(&bench, TABLE, bench_group, &c), 0);
+	CHECK_INT(chain_load(&bench, TABLE, bench_group, 0, &c), 0);
 	add_entries(&list, 1, 3);
 	CHECK_INT(chain_append(&bench, &c, buf_view(&list)), 0);
 	CHECK_INT(chain_append_gap(&bench, &c, 10, 0), 0);
