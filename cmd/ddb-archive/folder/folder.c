@@ -182,27 +182,14 @@ static bool load_last_plain(struct archive *a, struct folder_state *s)
 	return s->lacks_key;
 }
 
-/* A commit that was listed may be gone because the process has stood still, and prune has deleted it meanwhile. */
-static enum repo_result get_newest(struct archive *a, uint64_t *serial, struct buf *stored)
-{
-	struct commit_listing l = { .n = 0 };
-	enum repo_result r = commit_get(a, *serial, stored);
-
-	if (r == REPO_ABSENT && (r = commit_list(a, false, &l)) == REPO_OK) {
-		*serial = l.n > 0 ? l.v[0].serial : *serial;
-		r = commit_get(a, *serial, stored);
-	}
-	free(l.v);
-	return r;
-}
-
 /*
  * stored: the home's copy of this commit, or empty.  If the commit is damaged, an older one stands in for it.  The
  * heartbeat must still be that of the newest, because a rival may have written it.
  */
 static enum repo_result load_newest(struct archive *a, uint64_t serial, struct buf *stored, struct folder_state *s)
 {
-	enum repo_result r = stored->n > 0 ? REPO_OK : get_newest(a, &serial, stored), older;
+	enum repo_result r = stored->n > 0 ? REPO_OK : commit_get(a, serial, stored), older;
+	struct commit_listing again;
 
 	s->newest = serial;
 	if (r == REPO_OK)
@@ -217,6 +204,16 @@ static enum repo_result load_newest(struct archive *a, uint64_t serial, struct b
 	}
 	if (r != REPO_DAMAGED && r != REPO_ABSENT)
 		return r;
+	/* The listing may be old, because the process has stood still.  prune may even have deleted the commit. */
+	if ((older = commit_list(a, false, &again)) == REPO_OK && again.n > 0)
+		s->newest = again.v[0].serial;
+	free(again.v);
+	if (older != REPO_OK)
+		return older;
+	if (s->newest != serial) {
+		buf_clear(stored);
+		return load_newest(a, s->newest, stored, s);
+	}
 	log_warn("%s; using an earlier commit of the manifest", repo_why(a->repo));
 	older = load_older(a, serial, s);
 	if (r == REPO_DAMAGED)

@@ -317,7 +317,9 @@ TEST(the_manifest_is_encrypted_with_the_first_key_and_keeps_that_until_it_is_tol
 	bench_close();
 }
 
-/* The response arrives after another process has made two commits, and the one that was the newest is deleted. */
+static const char *spoil; /* a shell command */
+
+/* The response arrives after another process has made two commits, and the one that was the newest is spoiled. */
 static enum repo_result list_slowly(struct repo *r, const struct repo_listing *l)
 {
 	enum repo_result result = repo_dir.list(r, l);
@@ -325,26 +327,29 @@ static enum repo_result list_slowly(struct repo *r, const struct repo_listing *l
 
 	r->kind = &repo_dir;
 	CHECK(folder_commit(&other, count_up, NULL) == 0 && folder_commit(&other, count_up, NULL) == 0);
-	CHECK_INT(in_folder("cd commit && rm $(ls | sed -n 3p)"), 0);
+	CHECK_INT(in_folder("cd commit && %s $(ls | sed -n 3p)", spoil), 0);
 	process_end(&other);
 	return result;
 }
 
-TEST(a_commit_that_was_pruned_since_its_listing_leads_to_the_newest_one)
+TEST(a_commit_that_was_pruned_or_damaged_since_its_listing_leads_to_the_newest_one)
 {
-	struct repo_kind slow = repo_dir;
-	struct archive x, y;
+	for (int i = 0; i < 2; i++) {
+		struct repo_kind slow = repo_dir;
+		struct archive x, y;
 
-	bench_open();
-	x = process_begin(LEVEL);
-	y = process_begin(LEVEL);
-	CHECK(folder_commit(&x, count_up, NULL) == 0 && folder_commit(&x, count_up, NULL) == 0);
-	slow.list = list_slowly;
-	bench.repo->kind = &slow;
-	CHECK_INT(number_of(&y, "count"), 4);
-	process_end(&x);
-	process_end(&y);
-	bench_close();
+		bench_open();
+		x = process_begin(LEVEL);
+		y = process_begin(LEVEL);
+		CHECK(folder_commit(&x, count_up, NULL) == 0 && folder_commit(&x, count_up, NULL) == 0);
+		spoil = i == 0 ? "rm" : "truncate -s 50";
+		slow.list = list_slowly;
+		bench.repo->kind = &slow;
+		CHECK_INT(number_of(&y, "count"), 4);
+		process_end(&x);
+		process_end(&y);
+		bench_close();
+	}
 }
 
 /* Eight commits, of which the newest comes last. */
@@ -401,7 +406,7 @@ TEST(without_the_first_key_another_timeline_reads_the_last_plain_commit_and_chan
 
 CHECK_MAIN(X(without_the_first_key_another_timeline_reads_the_last_plain_commit_and_changes_nothing)
            X(a_writer_that_is_behind_applies_its_edit_to_the_newest_manifest) X(a_name_that_prune_has_freed_is_no_commit)
-           X(a_commit_that_was_pruned_since_its_listing_leads_to_the_newest_one)
+           X(a_commit_that_was_pruned_or_damaged_since_its_listing_leads_to_the_newest_one)
            X(a_listing_in_another_order_may_begin_with_consecutive_commits)
            X(threads_share_commits_and_an_edit_that_fails_leaves_nothing)
            X(foreign_files_and_missing_old_commits_change_nothing_and_a_damaged_commit_costs_only_itself)
