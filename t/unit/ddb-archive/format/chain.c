@@ -347,16 +347,12 @@ TEST(segments_that_overlap)
 /* The same, but b died early.  What it has not archived is in a segment of a's that begins before b's snapshot. */
 TEST(segments_that_overlap_and_end)
 {
-	struct chain a, b;
-
 	bench_open();
-	a = begin();
-	b = a;
-	b.next = b.whole = 2;
+	put_snapshot(1, 500, NULL, 0);
 	put_snapshot(2, 1500, "a", 1);
-	CHECK_INT(append(&b, 2, 3), 0);
-	CHECK_INT(append(&a, 1, 5), 0);
-	CHECK_INT(append(&a, 6, 8), 0);
+	put_slots(2, 3);
+	put_slots(1, 5);
+	put_slots(6, 8);
 	for (uint64_t slot = 1; slot <= 8; slot++) {
 		char wanted[20];
 

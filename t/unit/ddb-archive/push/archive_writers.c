@@ -33,6 +33,17 @@ static uint64_t below(uint64_t n)
 	return prng_below(&dice, n);
 }
 
+/* A writer that has been overtaken goes on at the end of the chain, which may leave out some slots. */
+static void note_segment(uint64_t first)
+{
+	struct rows r = rows_begin(&bench, BENCH_LOG, TABLE, bench_group, first);
+
+	if (rows_next(&r) && rows_load_head(&r) == REPO_OK)
+		for (uint64_t slot = first; slot <= attr_number(r.row.head, "Last"); slot++)
+			stored[slot] = true;
+	CHECK_INT(rows_end(&r), 0);
+}
+
 /* All that is chosen, as push_part.c does it. */
 static void push(struct writer *w)
 {
@@ -42,8 +53,7 @@ static void push(struct writer *w)
 
 		add_entries(&list, first, last < chosen ? last : chosen);
 		CHECK_INT(chain_append(&bench, &w->c, buf_view(&list)), 0);
-		for (uint64_t slot = first; slot < w->c.next; slot++)
-			stored[slot] = true;
+		note_segment(first);
 		buf_fini(&list);
 	}
 }
