@@ -291,6 +291,7 @@ static bool lags(const struct push *p, uint64_t restorable_time)
 static int stage_once(struct archive *a, struct push *p)
 {
 	int code = p->is_located ? 0 : locate_or_fail(a, p->location.table.name, p->location.table.id, p);
+	bool snapshot = p->snapshot;
 	uint64_t time = 0;
 
 	p->is_located = p->due = false;
@@ -306,9 +307,11 @@ static int stage_once(struct archive *a, struct push *p)
 	for (int pass = 0; pass < 3 && code == 0 && !p->due && (pass == 0 || time < push_earliest(p) || lags(p, time));
 	     pass++) {
 		code = push_parts(a, p, &time);
+		p->snapshot = false; /* a busy partition has changed again by the next pass */
 		if (push_newest(p) > p->wanted && !p->final)
 			p->wanted = push_newest(p);
 	}
+	p->snapshot = snapshot;
 	if (code == 0)
 		code = push_commit_first(a, p);
 	if (code == 0 && time >= push_earliest(p)) {

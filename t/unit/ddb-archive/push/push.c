@@ -107,6 +107,20 @@ TEST(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides)
 	stop(&p);
 }
 
+TEST(a_busy_partition_gets_one_snapshot_although_it_has_to_catch_up_with_another)
+{
+	struct push p;
+
+	start(&p);
+	append(&fake[0], 0);
+	append(&fake[1], NOW + 5000);
+	busy = p.snapshot = true;
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK_STR(keys_of(bench.cluster.level, "t/0000000000000005/g/0000000000000007/snap/"), "0000000000000002/end 0000000000000003/end");
+	CHECK(p.confirmed >= NOW + 5000);
+	stop(&p);
+}
+
 TEST(a_snapshot_that_meets_a_split_is_taken_again)
 {
 	struct push p;
@@ -571,6 +585,7 @@ TEST(a_new_process_notices_the_reset_of_an_idle_table)
 	X(no_time_behind_a_lock_is_complete) \
 	X(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides) \
 	X(a_snapshot_that_meets_a_split_is_taken_again) \
+	X(a_busy_partition_gets_one_snapshot_although_it_has_to_catch_up_with_another) \
 	X(nodes_of_an_earlier_version_are_taken_at_their_word) \
 	X(a_first_push_that_is_overtaken_continues_the_other_one) \
 	X(a_push_that_many_others_have_overtaken_reads_each_entry_once) \
