@@ -11,6 +11,7 @@
 #include "calls/rpc_admin.h"
 #include "folder/commit.h"
 #include "folder/last_commit.h"
+#include "format/predecessor.h"
 #include "os/entropy.h"
 #include "timeline/claim_row.h"
 #include "timeline/dispute.h"
@@ -88,6 +89,20 @@ static struct heartbeat last_stored(const struct archive *a)
 	return h;
 }
 
+/*
+ * A cluster may be copied after a fork, and lose the new folder before that is linked to its parent.  Such a folder has
+ * nothing to inherit, so the next timeline takes over the earlier fork.
+ */
+static void begin_timeline(struct archive *a, const char *id, const struct heartbeat *foreign, struct claim_row *row)
+{
+	const struct claim_fork earlier = row->claim.fork;
+	struct predecessor link;
+
+	claim_fork(&row->claim, id, foreign, row->epoch);
+	if (earlier.parent[0] != '\0' && predecessor_find(a, earlier.parent, &link) == 0 && link.id[0] == '\0')
+		row->claim.fork = earlier;
+}
+
 static enum repo_result fork_timeline(struct archive *a, const struct heartbeat *foreign)
 {
 	char id[CLAIM_ID_DIGITS + 1], *event;
@@ -102,7 +117,7 @@ static enum repo_result fork_timeline(struct archive *a, const struct heartbeat 
 		enum result replaced;
 
 		claim_note_stored(&row.claim, &stored);
-		claim_fork(&row.claim, id, foreign, row.epoch);
+		begin_timeline(a, id, foreign, &row);
 		replaced = claim_row_replace(a, &row);
 		r = heed(a, replaced, &row);
 		if (replaced != RESULT_OK && replaced != RESULT_CONDITION_FAILED)

@@ -21,6 +21,7 @@ struct copy {
 	bool dies;       /* after its next write to the catalogue */
 	bool is_stopped; /* its commits are made without autoadmin */
 	bool has_lost;   /* it has tried to fork */
+	struct claim_fork fork; /* in that attempt */
 };
 
 static struct copy *running; /* the copy whose process is at work */
@@ -36,6 +37,7 @@ enum result claim_row_replace(const struct archive *a, struct claim_row *row)
 {
 	(void)a;
 	running->has_lost = strcmp(row->claim.timeline, OWN) != 0;
+	running->fork = row->claim.fork;
 	if (running->has_lost)
 		return RESULT_UNAVAILABLE;
 	CHECK_INT(row->version++, running->row.version);
@@ -149,6 +151,25 @@ TEST(the_heartbeats_go_on_across_the_conversion_and_a_copy_from_before_it_has_lo
 	bench_close();
 }
 
+TEST(a_folder_that_is_lost_before_it_is_linked_passes_its_parent_on)
+{
+	for (int is_linked = 0; is_linked <= 1; is_linked++) {
+		struct copy winner = original(11), loser;
+
+		winner.row.claim.fork = (struct claim_fork){ OTHER, .end = 5 };
+		loser = clone_of(&winner);
+		CHECK_INT(beat(&winner), 0);
+		if (is_linked)
+			CHECK_INT(predecessor_link_relative(&winner.a, OTHER), 0);
+		CHECK(beat(&loser) != 0 && loser.has_lost);
+		CHECK_STR(loser.fork.parent, is_linked ? OWN : OTHER);
+		CHECK_INT(loser.fork.end, is_linked ? 0 : 5);
+		process_end(&winner.a);
+		process_end(&loser.a);
+		bench_close();
+	}
+}
+
 TEST(a_commit_on_a_stopped_cluster_causes_no_fork_on_any_host)
 {
 	struct copy c = original(11), stopped;
@@ -255,5 +276,6 @@ TEST(the_formats_stay)
 
 CHECK_MAIN(X(only_one_copy_goes_on_wherever_it_was_made_and_however_far_behind_the_other_is)
            X(the_heartbeats_go_on_across_the_conversion_and_a_copy_from_before_it_has_lost)
+           X(a_folder_that_is_lost_before_it_is_linked_passes_its_parent_on)
            X(a_commit_on_a_stopped_cluster_causes_no_fork_on_any_host) X(a_start_delays_erasure_and_hides_who_the_original_is)
            X(a_predecessor_is_only_read_until_it_is_taken_over) X(the_formats_stay))
