@@ -326,6 +326,43 @@ begins_after() { # TIME
 	drills
 }
 
+@test "archive: one that had vanished is copied over the new one, and then has the backups and times of both" {
+	local before after new part
+	own_cluster
+	backed_up both
+	ddb recovery both on
+	wait_for archive_has followed
+	write 1
+	before=$(date +%s.%N)
+	write 2
+	mv "$DDB_HOME/archive" "$DDB_HOME/away"
+	wait_for has_event 'the archive has vanished'
+	write 3
+	new=$(ddb backup both)
+	write 4
+	after=$(date +%s.%N)
+	write 5
+
+	part=$(cd "$DDB_HOME/away" && find . -name '00000000*' -path '*/snap/*/*' | head -n 1)
+	rsync -a --exclude "${part##*/}" "$DDB_HOME/away/" "$DDB_HOME/archive/"
+	run -3 ddb-archive mend
+	assert_output --partial "${part##*/} is missing or damaged; complete the copy"
+	rm "$DDB_HOME"/archive-state/vanished-*
+	run -0 ddb-archive prune
+	assert_output --partial 'no objects are deleted'
+	restores "$new" 3
+
+	cp -a "$DDB_HOME/away/$part" "$DDB_HOME/archive/$part"
+	ddb-archive mend
+	has_event 'the archive that had vanished is back'
+	restores "$ARN" 0
+	restores "$new" 3
+	assert_equal "$(ddb-archive restore both --print --to-time "$before" | jq -r .v.N)" 1
+	assert_equal "$(ddb-archive restore both --print --to-time "$after" | jq -r .v.N)" 4
+	ddb-archive verify
+	wait_for ddb status -q
+}
+
 # bats test_tags=long
 @test "archive: one that is emptied is missed, though it has only backups" {
 	own_cluster

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "cmd.h"
 #include "folder/folder.h"
+#include "folder/reunion.h"
 #include "format/predecessor.h"
 #include "run/reporter.h"
 #include "timeline/timeline.h"
@@ -116,11 +117,22 @@ static void record_result(struct archive *a)
 	free(sum.text);
 }
 
-/* A predecessor that cannot be checked must not keep the own tables from being repaired. */
+/* The agent's check counts although a copy is still under way, so it only reports that. */
+static int reunite(struct mending *m)
+{
+	int code = reunion_run(&m->a);
+
+	if (code != DDB_EXIT_INCOMPLETE || m->interval_ms == 0)
+		return code;
+	archive_event(&m->a, bytes_str(m->a.why));
+	return 0;
+}
+
+/* Neither a lost branch nor a predecessor that cannot be read may keep the own tables from being repaired. */
 static int check_and_repair(struct mending *m, bool changed)
 {
 	struct folder_info info;
-	int code = folder_info(&m->a, &info), mended;
+	int reunited = reunite(m), code = folder_info(&m->a, &info), mended;
 
 	if (code == 0)
 		code = verify_folder(&m->a, &m->v);
@@ -131,7 +143,7 @@ static int check_and_repair(struct mending *m, bool changed)
 		m->state.mended = info.head.serial;
 	if (m->v.n == 0 && (code = check_predecessors(m)) == 0 && (code = record_check(m)) == 0)
 		record_result(&m->a);
-	return mended != 0 ? mended : code;
+	return mended != 0 ? mended : code != 0 ? code : reunited;
 }
 
 int cmd_mend(int argc, char **argv)

@@ -47,7 +47,7 @@
 	X(commits) X(merges) X(lost_races) X(pages) X(deletes) X(lost_responses) X(late_requests) X(rejections) X(foreign_files) \
 	X(backups) X(deleted_backups) X(clones) X(disk_snapshots) X(forks) X(damages) X(verifications) \
 	X(restores) X(slow_restores) X(inherited_restores) X(backup_restores) X(failed_restores) X(gaps) X(releases) \
-	X(recoveries) X(incomplete_recoveries) X(recovered_tables) \
+	X(vanishings) X(recoveries) X(incomplete_recoveries) X(recovered_tables) \
 	X(full_puts) X(early_deletes) X(spoiled_pages) X(spoiled_commits) X(lost_rows)
 /* clang-format on */
 
@@ -201,7 +201,7 @@ struct world {
 	struct { /* what this seed has */
 		unsigned deaths, stalls, failures; /* the first two per 10,000 requests; the last is a factor */
 		uint64_t latency;
-		bool clones, damage, gaps, copies;
+		bool clones, damage, gaps, copies, vanishing;
 		bool quota;
 		bool pages; /* the manifest is compacted often, and its objects are damaged */
 		uint64_t skew[HOSTS]; /* is added to the true time, modulo 2^64 */
@@ -250,6 +250,9 @@ void judge_release(struct site *s, const struct model_table *t, const struct par
 void judge_owners(void);
 void judge_present(struct site *s);
 void judge_garbage(struct site *s);
+
+void vanish_act(void); /* copies the bucket, replaces it by that copy or by nothing, or copies the lost one back */
+bool vanish_end(void); /* copies it back, and deletes the notices.  False: nothing has vanished */
 
 void replica_copy_some(void);
 void replica_recover(bool completes); /* completes: the copy is brought up to date first */

@@ -155,7 +155,7 @@ static void check_nothing_is_lost(struct archive *a, struct model_table *t, bool
 	for (const struct coverage_range *r = c.range; r < c.range + c.ranges; r++) {
 		world.count.gaps += r->kind == COVERAGE_GAP;
 		if (r->kind == COVERAGE_DAMAGE ? world.damaged == 0 && MIN(r->to, c.time) > world.erased
-		                               : !world.has.gaps && world.damaged == 0 && world.sites == 1)
+		                               : !world.has.gaps && !world.has.vanishing && world.damaged == 0 && world.sites == 1)
 			world_fail("kept: without a fault, table %" PRIu64 " has a range of kind %d after " SECONDS " %s", t->id, r->kind,
 			           seconds(r->from), r->why);
 	}
@@ -252,7 +252,7 @@ void judge_release(struct site *s, const struct model_table *t, const struct par
 	struct archive a;
 	struct chain c;
 
-	if (world.sites > 1) /* the process may still belong to an earlier timeline */
+	if (world.sites > 1 || world.count.vanishings > 0) /* its commit may be in an earlier timeline, or lost */
 		return;
 	if (world.count.lost_rows > 0) /* its commit may have been damaged since */
 		return;

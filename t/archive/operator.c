@@ -508,6 +508,8 @@ void operator_act(void)
 	notice_fork(s);
 	if (world.count.commits > 0)
 		trouble_manifest(s);
+	if (world.has.vanishing && s->level == FORMAT_LEVEL_MANIFEST && world.count.commands > 8 && world_chance(70))
+		vanish_act();
 	for (size_t k = 0; k < ARRAY_LEN(acts); k++)
 		total += acts[k].weight;
 	for (lot = world_below(total); lot >= acts[i].weight; i++)
@@ -563,6 +565,10 @@ void operator_finish(void)
 {
 	end_faults();
 	world.is_calm = true;
+	if (vanish_end()) {
+		must_succeed(start_verification(world.site, true));
+		world.damaged = 0; /* so the judge excuses nothing */
+	}
 	for (struct site *s = world.site; s < world.site + world.sites; s++) {
 		if (!s->is_up)
 			continue;

@@ -78,6 +78,7 @@ void world_run(uint64_t seed)
 	choose_faults();
 	world.has.quota = seed % 4 == 0;
 	world.has.pages = seed % 4 == 2;
+	world.has.vanishing = seed % 2 == 1 && !world.has.clones && !world.has.damage && !world.has.copies;
 	s = site_new(seed / FORMAT_1_SEEDS == 1 ? FORMAT_LEVEL_MANIFEST - 1 : FORMAT_LEVEL_MANIFEST);
 	site_start(s);
 	site_create_table(s, "one");

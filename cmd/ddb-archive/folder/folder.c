@@ -127,6 +127,11 @@ uint64_t folder_progress(const struct folder_state *s)
 	return FIRST_COMMIT_PROGRESS + s->manifest.head.serial;
 }
 
+uint64_t folder_serial(uint64_t progress)
+{
+	return progress > FIRST_COMMIT_PROGRESS ? progress - FIRST_COMMIT_PROGRESS : 0;
+}
+
 /* An earlier commit can replace the current one only if no other thread has changed that since it was asked for. */
 void folder_install(struct folder_state *s, const struct folder_state *began)
 {
@@ -334,7 +339,7 @@ int folder_refresh_to(struct archive *a, const struct heartbeat *last)
 	struct buf stored = { 0 };
 	uint64_t progress = found ? 0 : last_commit_load(a, &stored);
 
-	s->newest = progress - FIRST_COMMIT_PROGRESS;
+	s->newest = folder_serial(progress);
 	if (stored.n > 0 && open_commit(a, s->newest, buf_view(&stored), s) == REPO_OK &&
 	    (found = heartbeat_equals(&s->manifest.head.heartbeat, last)))
 		folder_install(s, NULL);

@@ -21,6 +21,7 @@
 #include "base/log.h"
 #include "base/wait.h"
 #include "crypto/keyring.h"
+#include "folder/branch.h"
 #include "folder/commit.h"
 #include "folder/last_commit.h"
 #include "legacy/legacy_heartbeat.h"
@@ -122,7 +123,8 @@ static enum repo_result prepare(struct archive *a, struct folder_state *next)
 		all |= next->key_id != repo_key(a->repo);
 		next->key_id = repo_key(a->repo);
 	}
-	m->head.serial = ++next->newest;
+	branch_number_commit(m, next->newest, folder_serial(last_commit_lost_progress(a)));
+	next->newest = m->head.serial;
 	m->head.time = clock_wall_us();
 	if (r == REPO_OK && (manifest_weigh(m) || (all && m->pages > 0)))
 		r = (enum repo_result)manifest_compact(m, &(struct manifest_source){ page_read, &pages }, all);
@@ -232,7 +234,10 @@ static enum repo_result ask_guard(struct committing *c, const struct folder_stat
 	return r == REPO_OK && c->attempt.verdict == FOLDER_LOOK_AGAIN ? REPO_EXISTS : r;
 }
 
-/* The guard wants a commit without the edits.  A conversion is stored as it is, because it changes nothing. */
+/*
+ * The guard may want a commit without the edits.  The end of a branch has none either, because it takes the name of a
+ * lost commit, and is overwritten when that is put back.  A conversion is stored as it is, because it changes nothing.
+ */
 static enum repo_result discard_edits(struct archive *a, const struct folder_state *base, struct folder_state **next)
 {
 	struct heartbeat h = (*next)->manifest.head.heartbeat;
@@ -267,7 +272,7 @@ static enum repo_result attempt_commit(struct committing *c, struct folder_state
 		r = prepare(c->a, next);
 	if (r == REPO_OK)
 		r = ask_guard(c, base, next);
-	if (r == REPO_OK && c->attempt.verdict == FOLDER_COMMIT_EMPTY) {
+	if (r == REPO_OK && (c->attempt.verdict == FOLDER_COMMIT_EMPTY || next->manifest.head.next > 0)) {
 		has_edits = false;
 		r = discard_edits(c->a, base, &next);
 	}

@@ -69,5 +69,6 @@ enum repo_result folder_look(struct archive *a, bool keeps_tables);
 /* Make s current, unless that is already a later commit.  began: the state that was current when s was asked for. */
 void folder_install(struct folder_state *s, const struct folder_state *began);
 uint64_t folder_progress(const struct folder_state *s); /* grows with each commit, also across the conversion */
+uint64_t folder_serial(uint64_t progress);              /* of that commit; 0 in format 1 */
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -14,6 +15,7 @@
 #include "crypto/sealed_file.h"
 
 #define COPY_FILE "commit"
+#define LOST_FILE "commit-lost"
 #define NOTICE_FILE "vanished"
 
 static bool has_copy(const struct archive *a)
@@ -22,21 +24,32 @@ static bool has_copy(const struct archive *a)
 }
 
 /* The file is not synced, so a power cut may leave anything in it.  Hence the checksum. */
-uint64_t last_commit_load(const struct archive *a, struct buf *stored)
+static uint64_t read_copy(const struct archive *a, const char *file, struct buf *stored)
 {
-	char *path = has_copy(a) ? archive_state_path(a, COPY_FILE) : NULL;
+	char *path = has_copy(a) ? archive_state_path(a, file) : NULL;
 	struct buf raw = { 0 }, why = { 0 };
 	uint64_t progress = 0;
 
 	if (path != NULL && sealed_file_read(path, &raw, &why) == 1 && raw.n >= 16 &&
 	    load_u64(raw.p) == bytes_fnv(BYTES_FNV, bytes_from(buf_view(&raw), 8))) {
 		progress = load_u64(raw.p + 8);
-		buf_bytes(stored, bytes_from(buf_view(&raw), 16));
+		if (stored != NULL)
+			buf_bytes(stored, bytes_from(buf_view(&raw), 16));
 	}
 	buf_fini(&raw);
 	buf_fini(&why);
 	free(path);
 	return progress;
+}
+
+uint64_t last_commit_load(const struct archive *a, struct buf *stored)
+{
+	return read_copy(a, COPY_FILE, stored);
+}
+
+uint64_t last_commit_lost_progress(const struct archive *a)
+{
+	return read_copy(a, LOST_FILE, NULL);
 }
 
 /* FILE_OUTPUT makes a second writer give up instead of waiting for one that hangs. */
@@ -61,21 +74,27 @@ void last_commit_save(const struct archive *a, uint64_t progress, struct bytes s
 	free(path);
 }
 
-/* A rename works on a full disk.  It fails harmlessly if another process was faster. */
+/* Neither an empty file nor a rename needs space.  The rename fails harmlessly if another process was faster. */
 void last_commit_give_notice(const struct archive *a)
 {
-	char *path, *notice, *text;
+	char *path, *lost, *notice, *text;
+	int fd;
 
 	if (!has_copy(a))
 		return;
 	path = archive_state_path(a, COPY_FILE);
+	lost = archive_state_path(a, LOST_FILE);
 	notice = archive_state_path(a, NOTICE_FILE);
 	text = last_commit_notice(a, clock_wall_us());
-	utimensat(AT_FDCWD, path, NULL, 0);
-	if (rename(path, notice) == 0)
-		log_err("%s", text);
+	if (access(path, F_OK) == 0 && (fd = open(notice, O_WRONLY | O_CREAT | O_CLOEXEC, 0644)) >= 0) {
+		futimens(fd, NULL);
+		close(fd);
+		if (rename(path, lost) == 0)
+			log_err("%s", text);
+	}
 	free(text);
 	free(notice);
+	free(lost);
 	free(path);
 }
 
@@ -96,8 +115,8 @@ char *last_commit_notice(const struct archive *a, uint64_t lost_at)
 
 	timestamp_print(&when, lost_at);
 	text = mem_fmt("the archive has vanished or was replaced, as seen at %.*s: its backups are lost, and so are "
-	               "its restorable times, except those that the replacement has; put the old archive back or make "
-	               "new backups, and then delete %s",
+	               "its restorable times, except those that the replacement has; put the old archive back and run "
+	               "`ddb-archive mend`, or make new backups, and then delete %s",
 	               BYTES_ARG(when), path);
 	buf_fini(&when);
 	free(path);

@@ -3,7 +3,7 @@
  *
  * The copy saves the other processes of the home a request.  It also shows when the archive has vanished or was
  * replaced by an older copy of itself: the repository then has less than the home has stored.  The file is then
- * renamed, and serves as the notice of the loss until an operator deletes it.
+ * set aside, and an empty file is the notice of the loss until an operator deletes it.
  * Only the cluster's own folder has such a copy.  For any other these functions do nothing.
  */
 #ifndef ARCHIVE_FOLDER_LAST_COMMIT_H
@@ -17,8 +17,9 @@ uint64_t last_commit_load(const struct archive *a, struct buf *stored);
 void last_commit_save(const struct archive *a, uint64_t progress, struct bytes stored);
 
 void last_commit_give_notice(const struct archive *a);
-uint64_t last_commit_lost_at(const struct archive *a); /* the time of the notice; 0: there is none */
-char *last_commit_notice(const struct archive *a,
-                         uint64_t lost_at); /* the text for the operator; the caller frees it */
+uint64_t last_commit_lost_at(const struct archive *a);       /* the time of the notice; 0: there is none */
+uint64_t last_commit_lost_progress(const struct archive *a); /* of the copy that was set aside; 0: none */
+/* The text for the operator.  The caller frees it. */
+char *last_commit_notice(const struct archive *a, uint64_t lost_at);
 
 #endif

@@ -146,6 +146,75 @@ void coverage_raise_floor(struct coverage *c, uint64_t floor)
 			coverage_remove(c, i - 1);
 }
 
+/* Unlike coverage_exclude, this does not shorten a gap that begins at the same time. */
+static void add_gap(struct coverage *c, struct coverage_range gap)
+{
+	for (size_t i = 0; i < c->ranges; i++)
+		if (c->range[i].kind == COVERAGE_GAP && c->range[i].from == gap.from)
+			gap.to = MAX(gap.to, c->range[i].to);
+	if (gap.from < gap.to)
+		coverage_exclude(c, &gap);
+}
+
+static void cut_out_of_gaps(struct coverage *c, struct coverage_period p)
+{
+	for (size_t i = 0; i < c->ranges; i++) {
+		struct coverage_range before = c->range[i], after = before;
+
+		if (before.kind != COVERAGE_GAP || before.to <= p.from || before.from >= p.to)
+			continue;
+		coverage_remove(c, i--);
+		before.to = p.from;
+		after.from = p.to;
+		add_gap(c, before);
+		add_gap(c, after);
+	}
+}
+
+/* Nobody will resolve the intents of the earlier row, so their times are excluded, as before any gap. */
+static void add_earlier(struct coverage *c, const struct coverage *earlier)
+{
+	struct coverage_intent whole = coverage_merge_intents(earlier);
+	struct coverage_range unproved = { .to = earlier->time + 1, .acknowledged = true };
+	struct coverage_period *v;
+	size_t n = coverage_periods(earlier, COVERAGE_GAP, &v);
+
+	if (n > 0 && v[0].from < c->floor) {
+		add_gap(c, (struct coverage_range){ COVERAGE_GAP, v[0].from, c->floor, .acknowledged = true });
+		c->floor = v[0].from;
+	}
+	for (size_t i = 0; i < n; i++)
+		cut_out_of_gaps(c, v[i]);
+	for (size_t i = 0; i < earlier->ranges; i++)
+		if ((earlier->range[i].kind & COVERAGE_LOST) == 0)
+			coverage_exclude(c, &earlier->range[i]);
+	unproved.kind = COVERAGE_CLOCK;
+	if ((unproved.from = whole.own) < earlier->time)
+		coverage_exclude(c, &unproved);
+	unproved.kind = COVERAGE_TORN;
+	if ((unproved.from = whole.common) < earlier->time)
+		coverage_exclude(c, &unproved);
+	free(v);
+}
+
+void coverage_unite(struct coverage *c, struct coverage *other)
+{
+	bool awaits_snapshot = c->floor == 0 || coverage_range_at(c, COVERAGE_GAP, COVERAGE_OPEN - 1) != NULL;
+
+	if (other->floor > 0 && (c->floor == 0 || other->time > c->time)) {
+		struct coverage earlier = *c;
+
+		*c = *other;
+		*other = earlier;
+		c->dropped = c->dropped > 0 ? c->dropped : earlier.dropped;
+		c->followed = earlier.followed;
+		if (awaits_snapshot && c->dropped == 0)
+			add_gap(c,
+			        (struct coverage_range){ COVERAGE_GAP, c->time, COVERAGE_OPEN, .acknowledged = true });
+	}
+	add_earlier(c, other);
+}
+
 /* --- questions ---------------------------------------------------------------------------------------------------- */
 
 const struct coverage_range *coverage_range_at(const struct coverage *c, unsigned kinds, uint64_t time)

@@ -73,6 +73,8 @@ void coverage_exclude(struct coverage *c, const struct coverage_range *r);
 void coverage_remove(struct coverage *c, size_t range);
 void coverage_close(struct coverage *c, enum coverage_kind kind, uint64_t time); /* ends the open ranges of this kind */
 void coverage_raise_floor(struct coverage *c, uint64_t floor);                   /* and forget the earlier ranges */
+/* Add the times that another row of the same table offers, and spoil that row.  Damage is left to verification. */
+void coverage_unite(struct coverage *c, struct coverage *other);
 
 /* A range of one of these kinds that excludes the time; NULL: there is none. */
 const struct coverage_range *coverage_range_at(const struct coverage *c, unsigned kinds, uint64_t time);

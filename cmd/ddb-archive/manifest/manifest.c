@@ -210,6 +210,7 @@ void manifest_encode(const struct manifest *m, struct buf *out)
 {
 	buf_u8(out, MANIFEST_VERSION);
 	buf_varint(out, m->head.serial);
+	buf_varint(out, m->head.next);
 	buf_varint(out, m->head.time);
 	heartbeat_encode(&m->head.heartbeat, out);
 	buf_varint(out, m->head.swept);
@@ -242,6 +243,7 @@ bool manifest_decode(struct bytes raw, struct manifest *out)
 	bool ok = cur_u8(&c) == MANIFEST_VERSION;
 
 	*out = (struct manifest){ .head.serial = cur_varint(&c) };
+	out->head.next = cur_varint(&c);
 	out->head.time = cur_varint(&c);
 	out->head.heartbeat = heartbeat_decode(&c);
 	out->head.swept = cur_varint(&c);

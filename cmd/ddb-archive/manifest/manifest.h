@@ -16,6 +16,7 @@
 
 struct manifest_head {
 	uint64_t serial; /* of the commit, from 1 on */
+	uint64_t next;   /* that of the next commit, if it begins a branch (folder/branch.h); otherwise 0 */
 	uint64_t time;   /* of the commit, by its writer's clock, in microseconds since 1970 */
 	struct heartbeat heartbeat;
 	uint64_t swept;   /* prune may delete the uploads that began before this commit, unless a row names them */

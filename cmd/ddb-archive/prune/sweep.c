@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "base/exit.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "folder/branch.h"
 #include "folder/commit.h"
 #include "folder/folder.h"
 #include "folder/last_commit.h"
@@ -311,11 +313,16 @@ static int record_sweep(struct archive *a, void *arg)
 /* If the manifest has lost rows, their objects look like garbage, and may be what an operator needs to repair it. */
 static int delete_unnamed(struct sweep *s)
 {
-	uint64_t kept = repo_kept(s->a->repo, NULL);
+	uint64_t kept = repo_kept(s->a->repo, NULL), put_back = 0;
 	int code = list_folder(s);
 
-	if (code != 0)
+	if (code != 0 || (code = branch_find_lost(s->a, &put_back)) != 0)
 		return code;
+	if (put_back > 0) {
+		log_warn(
+			"no objects are deleted, because an archive that had vanished is back; run `ddb-archive mend`");
+		return 0;
+	}
 	if (last_commit_lost_at(s->a) > 0 || s->info.head.serial != s->info.newest)
 		row_list_fini(&s->garbage);
 	choose_commits(s);

@@ -1,6 +1,7 @@
 /* folder: commits of several processes and threads, and what the storage may do to them.  Covers all of folder/. */
 #include "t/unit/ddb-archive/folder/folder_bench.h"
 
+#include "cmd/ddb-archive/folder/branch.h"
 #include "cmd/ddb-archive/folder/commit.h"
 #include "cmd/ddb-archive/folder/last_commit.h"
 #include "cmd/ddb-archive/folder/upload.h"
@@ -269,6 +270,31 @@ TEST(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
 	}
 }
 
+/* A replica that ignores deletions has the commits of both. */
+TEST(the_commits_after_a_loss_come_after_the_lost_ones_and_hide_none_of_them)
+{
+	struct archive a;
+	uint64_t lost;
+
+	bench_open();
+	a = process_begin(LEVEL);
+	a.home = bench_dir;
+	for (unsigned i = 0; i < 20; i++)
+		CHECK_INT(put_number(&a, "k/old", i), 0);
+	CHECK(branch_find_lost(&a, &lost) == 0 && lost == 0);
+	CHECK_INT(in_folder("mv commit lost"), 0);
+	CHECK(folder_refresh(&a) == 0 && in_folder("rm %s/archive-state/vanished-*", bench_dir) == 0);
+	CHECK_INT(put_number(&a, "k/new", 1), 0);
+	CHECK(branch_find_lost(&a, &lost) == 0 && lost == 0);
+	CHECK_INT(in_folder("cp lost/* commit"), 0);
+	CHECK_STR(keys_of(LEVEL, "k/"), "new");
+	CHECK(branch_find_lost(&a, &lost) == 0 && lost > 0);
+	CHECK_INT(rows_put_head(&a, ITEM_EMPTY, BRANCH_KEY, lost), 0);
+	CHECK(branch_find_lost(&a, &lost) == 0 && lost == 0);
+	process_end(&a);
+	bench_close();
+}
+
 static struct repo *open_with_keys(const char *file)
 {
 	char *url = mem_fmt("dir:%s/a", bench_dir), *path = mem_fmt("%s/%s", bench_dir, file);
@@ -414,4 +440,5 @@ CHECK_MAIN(X(without_the_first_key_another_timeline_reads_the_last_plain_commit_
            X(a_reader_whose_pages_were_pruned_goes_on_in_the_newest_manifest)
            X(an_upload_counts_only_once_it_is_entered_and_not_after_prune_may_have_deleted_it)
            X(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
+           X(the_commits_after_a_loss_come_after_the_lost_ones_and_hide_none_of_them)
            X(the_manifest_is_encrypted_with_the_first_key_and_keeps_that_until_it_is_told))

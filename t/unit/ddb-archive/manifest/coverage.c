@@ -39,6 +39,35 @@ TEST(a_time_is_offered_if_and_only_if_no_range_excludes_it)
 	}
 }
 
+static struct coverage random_table(uint64_t *dice)
+{
+	struct coverage c = { .table = 1, .floor = 2 + 2 * prng_below(dice, 20) };
+
+	c.time = c.floor + 2 + 2 * prng_below(dice, 15);
+	for (uint64_t n = prng_below(dice, 3); n > 0; n--) {
+		uint64_t from = c.floor + 2 * prng_below(dice, (c.time - c.floor) / 2);
+
+		coverage_exclude(&c, &(struct coverage_range){ COVERAGE_GAP, from, .to = from + 2 + 2 * prng_below(dice, (c.time - from) / 2) });
+	}
+	return c;
+}
+
+TEST(two_rows_together_offer_the_times_of_either_and_no_others)
+{
+	for (uint64_t seed = 1; seed <= CHECK_ROUNDS(5000); seed++) {
+		uint64_t dice = prng_seed(seed), offered = 0;
+		struct coverage x = random_table(&dice), y = random_table(&dice);
+
+		for (uint64_t time = 1; time < 80; time += 2)
+			offered |= (uint64_t)(is_offered(&x, COVERAGE_LOST, time) || is_offered(&y, COVERAGE_LOST, time)) << time / 2;
+		coverage_unite(&x, &y);
+		for (uint64_t time = 1; time < 80; time += 2)
+			CHECK_INT(is_offered(&x, COVERAGE_LOST, time), offered >> time / 2 & 1);
+		coverage_fini(&x);
+		coverage_fini(&y);
+	}
+}
+
 TEST(a_gap_ends_the_last_period_until_it_is_closed)
 {
 	struct coverage c = { .table = 1, .floor = 10, .time = 60 };
@@ -72,4 +101,5 @@ TEST(the_format_stays)
 	buf_fini(&text);
 }
 
-CHECK_MAIN(X(a_time_is_offered_if_and_only_if_no_range_excludes_it) X(a_gap_ends_the_last_period_until_it_is_closed) X(the_format_stays))
+CHECK_MAIN(X(a_time_is_offered_if_and_only_if_no_range_excludes_it) X(two_rows_together_offer_the_times_of_either_and_no_others)
+           X(a_gap_ends_the_last_period_until_it_is_closed) X(the_format_stays))

@@ -170,7 +170,7 @@ TEST(rows_that_every_commit_changes_cause_no_compaction_but_idle_ones_do)
 
 TEST(the_format_stays_and_no_part_of_it_passes_for_a_manifest_with_these_rows)
 {
-	struct manifest m = { .head = { 1, 2, { 3, 4, 5, 6, "0123456789abcdef0123456789abcdef" }, 7, 8 } }, read;
+	struct manifest m = { .head = { 1, 13, 2, { 3, 4, 5, 6, "0123456789abcdef0123456789abcdef" }, 7, 8 } }, read;
 	struct buf raw = { 0 }, text = { 0 };
 
 	MEM_PUSH(m.page, m.pages, (struct manifest_page){ mem_str("a"), mem_str("page/rows-1"), .bytes = 9 });
