@@ -152,7 +152,7 @@ static int close_chain(struct archive *a, const struct lost_branch *b, struct ch
 	struct manifest_row lost_table = { .head = ITEM_EMPTY };
 	struct coverage table = { .table = 0 };
 	struct chain now;
-	int code = chain_load(a, lost.table, lost.group, &now);
+	int code = chain_load(a, lost.table, lost.group, 0, &now);
 
 	row_list_find(&b->rows, key, &lost_table);
 	if (code == 0 && lost.next > 0 && lost.next < now.next)
