@@ -8,8 +8,8 @@
 #include "base/mem.h"
 #include "format/workers.h"
 
-#define BATCH_MAX 256 /* between two looks for SIGTERM */
-#define AT_ONCE 32
+#define BATCH_MAX 512 /* between two looks for SIGTERM */
+#define AT_ONCE 64
 
 struct batch {
 	const struct row_list *objects;
