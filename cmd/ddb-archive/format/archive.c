@@ -390,27 +390,14 @@ int archive_lock_file(const struct archive *a, const char *kind, const char *tab
 	return fd;
 }
 
-enum repo_result archive_put(const struct archive *a, const char *name, struct item_build *head, struct bytes data)
+int archive_put_marker(const struct archive *a, const char *name)
 {
 	struct buf raw = { 0 };
 	enum repo_result r;
 
-	item_build_close(head);
-	object_make_as(OBJECT_ZSTD, head, data, &raw);
+	object_wrap(OBJECT_ZLIB, ITEM_EMPTY, BYTES_NONE, &raw);
 	r = repo_put(a->repo, name, buf_view(&raw));
-	item_build_fini(head);
 	buf_fini(&raw);
-	return r;
-}
-
-int archive_put_marker(const struct archive *a, const char *name)
-{
-	struct item_build head;
-	enum repo_result r;
-
-	item_build_init(&head);
-	item_build_item(&head);
-	r = archive_put(a, name, &head, BYTES_NONE);
 	return r == REPO_OK || r == REPO_EXISTS ? 0 : archive_failed(a, name, r);
 }
 
@@ -493,17 +480,6 @@ int archive_failed(const struct archive *a, const char *name, enum repo_result r
 	return code;
 }
 
-enum repo_result archive_peek(const struct archive *a, const char *name, uint64_t bytes, struct buf *raw,
-                              struct bytes *head)
-{
-	enum repo_result r = repo_get_part(a->repo, name, 0, bytes < OBJECT_PEEK_BYTES ? bytes : OBJECT_PEEK_BYTES,
-	                                   raw);
-
-	if (r != REPO_OK || !object_peek(buf_view(raw), head))
-		*head = BYTES_NONE;
-	return r;
-}
-
 bool archive_match(const char *name, const char *pattern, uint64_t *numbers)
 {
 	for (; *pattern != '\0'; pattern++) {
@@ -529,23 +505,6 @@ bool archive_match(const char *name, const char *pattern, uint64_t *numbers)
 bool archive_number(const char *name, uint64_t *out)
 {
 	const char *last = strrchr(name, '/');
-	uint8_t raw[8];
 
-	last = last != NULL ? last + 1 : name;
-	if (!bytes_hex(bytes_str(last), raw, sizeof raw))
-		return false;
-	*out = load_be64(raw);
-	return true;
-}
-
-const char *archive_numbers(const char *text, uint64_t *const *out, size_t n)
-{
-	const size_t digits = 16;
-
-	for (size_t i = 0; i < n; i++, text += digits) {
-		if ((i > 0 && *text++ != '-') || strspn(text, "0123456789abcdef") != digits)
-			return NULL;
-		*out[i] = strtoull(text, NULL, 16);
-	}
-	return text;
+	return archive_match(last != NULL ? last + 1 : name, "#", out);
 }

@@ -14,8 +14,6 @@
 #include "item/item_build.h"
 #include "repo/repo.h"
 
-struct item_build;
-
 struct archive_options {
 	const char *home, *repo, *endpoint, *region, *profile, *cacert, *key_file, *role, *sse, *sse_kms_key;
 	bool path_style, quiet, verbose;
@@ -129,8 +127,6 @@ char *archive_state_path(const struct archive *a, const char *what);
 /* Open the file HOME/run/KIND-TABLE.lock, for flock(2).  Returns -1 with errno if that fails. */
 int archive_lock_file(const struct archive *a, const char *kind, const char *table);
 
-/* Store an object (object.h).  Takes ownership of head, an item that is still open.  Data needs archive_has_level. */
-enum repo_result archive_put(const struct archive *a, const char *name, struct item_build *head, struct bytes data);
 /* Store an object whose name says all, so it may exist already.  Returns 0, or an exit code after logging why. */
 int archive_put_marker(const struct archive *a, const char *name);
 /* repo_list of a prefix that is given as to printf.  Returns likewise. */
@@ -145,9 +141,6 @@ bool archive_obey_fence(const struct archive *a);
 /* Log a warning about what can be restored, and make it an event of the cluster. */
 void archive_event(struct archive *a, struct bytes text);
 void archive_loss_event(struct archive *a, struct bytes text); /* `ddb status` also repeats this one for a day */
-/* Read only the head of an object whose size is `bytes`.  *head points into raw, and is empty if it is malformed. */
-enum repo_result archive_peek(const struct archive *a, const char *name, uint64_t bytes, struct buf *raw,
-                              struct bytes *head);
 /*
  * Does a name have this form?  In the pattern, # stands for 16 hexadecimal digits, % for 8, and * for a word of small
  * letters, digits and hyphens.  The numbers go to `numbers`, in their order; a mismatch may have set some of them.
@@ -156,7 +149,5 @@ enum repo_result archive_peek(const struct archive *a, const char *name, uint64_
 bool archive_match(const char *name, const char *pattern, uint64_t *numbers);
 /* Parse the last component of an object's name as a number.  Returns false if it is not one. */
 bool archive_number(const char *name, uint64_t *out);
-/* Parse n numbers with hyphens between them.  Returns the text after the last, or NULL if one is malformed. */
-const char *archive_numbers(const char *text, uint64_t *const *out, size_t n);
 
 #endif

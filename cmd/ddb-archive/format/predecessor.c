@@ -40,10 +40,10 @@ bool predecessor_parse(const char *name, struct predecessor *out)
 
 bool predecessor_parse_origin(const char *name, struct predecessor_origin *out)
 {
-	const char *rest = archive_numbers(name, (uint64_t *const[]){ &out->table }, 1);
+	const char *rest = archive_match(name, "#-*", &out->table) ? strchr(name, '-') + 1 : NULL;
 	uint64_t n[ARCHIVE_MATCH_MAX] = { 0 };
 
-	if (rest == NULL || *rest != '-' || (rest = predecessor_parse_id(rest + 1, out->id)) == NULL ||
+	if (rest == NULL || (rest = predecessor_parse_id(rest, out->id)) == NULL ||
 	    !(archive_match(rest, "#", n) || archive_match(rest, "#-#", n)))
 		return false;
 	out->from = n[0];

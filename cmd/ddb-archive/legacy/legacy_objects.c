@@ -130,7 +130,8 @@ enum repo_result legacy_objects_read_head(const struct archive *a, const struct 
 	enum repo_result r;
 
 	if ((kind == LEGACY_DATA || kind == LEGACY_MERGED_SEGMENT) && row->bytes > OBJECT_PEEK_BYTES) {
-		r = archive_peek(a, name, row->bytes, &raw, &found);
+		r = repo_get_part(a->repo, name, 0, OBJECT_PEEK_BYTES, &raw);
+		found = r == REPO_OK && object_peek(buf_view(&raw), &found) ? found : BYTES_NONE;
 	} else if ((r = repo_get(a->repo, name, &raw)) == REPO_OK) {
 		object_sanitize_text(&raw); /* earlier versions wrote messages that are not UTF-8 */
 		found = object_open(buf_view(&raw), &found, NULL) ? found : BYTES_NONE;

@@ -44,12 +44,15 @@ static bool add_objection(void *arg, const char *name, uint64_t bytes)
 	struct objections *all = arg;
 	struct objection o = { .answer = UNANSWERED };
 	const char *rest = predecessor_parse_id(name + strlen(FORKS), o.fork.parent);
+	uint64_t n[ARCHIVE_MATCH_MAX];
 
 	(void)bytes;
-	if (rest != NULL && (rest = predecessor_parse_id(rest, o.child)) != NULL &&
-	    archive_numbers(rest, (uint64_t *const[]){ &o.fork.series, &o.fork.serial }, 2) != NULL &&
-	    (strcmp(o.fork.parent, all->party) == 0 || strcmp(o.child, all->party) == 0))
+	if (rest != NULL && (rest = predecessor_parse_id(rest, o.child)) != NULL && archive_match(rest, "#-#", n) &&
+	    (strcmp(o.fork.parent, all->party) == 0 || strcmp(o.child, all->party) == 0)) {
+		o.fork.series = n[0];
+		o.fork.serial = n[1];
 		MEM_PUSH(all->v, all->n, o);
+	}
 	return true;
 }
 
