@@ -379,7 +379,8 @@ begins_after() { # TIME
 		assert_output --partial 'there is no such directory'
 	done
 	mkdir "$repo"
-	ddb-archive verify --repo "dir:$repo"
+	run -1 ddb-archive verify --repo "dir:$repo"
+	assert_output --partial 'nothing of this cluster can be restored from it'
 	run -1 ddb-archive recover --repo "dir:$repo"
 	assert_output --partial 'has no archive of another cluster'
 	mkdir -p "$repo/$other/access"

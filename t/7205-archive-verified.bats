@@ -23,6 +23,10 @@ has_problem() { # REGEX
 	ddb status -q 2>&1 | grep -E -- "$1"
 }
 
+has_event() { # TEXT
+	ddb events | grep -F -- "$1"
+}
+
 metric() { # NAME
 	ddb metrics | awk -v name="^ddb_archive_$1" '$1 ~ name { print $2 }'
 }
@@ -54,6 +58,7 @@ has_snapshots() { # N
 	mv "$TEMP/part" "$part"
 	wait_for ddb status -q
 	has_state AVAILABLE
+	wait_for has_event "table notes: 1 backup is restorable again: yearly (${ARN##*/})"
 	assert_equal "$(metric damaged_objects) $(metric lost_backups) $(metric unacknowledged_losses)" '0 0 0'
 	ddb restore "$ARN" --as back
 	assert_equal "$(ddb get back 1 --consistent)" '{"id":"1","v":1}'
@@ -83,6 +88,8 @@ has_snapshots() { # N
 	wait_for ddb status -q
 	has_state DELETED
 	assert_equal "$(metric lost_backups) $(metric unacknowledged_losses)" '1 0'
+	wait_for has_event 'nothing is left to do about the losses of the archive'
+	refute has_event 'works again'
 }
 
 @test "verified: a second copy is checked without a change to it or to the cluster" {
@@ -99,6 +106,103 @@ has_snapshots() { # N
 	assert_output --partial '1 backup is lost'
 	assert_equal "$(find "$TEMP/copy" -type f | sort)" "$before"
 	has_state AVAILABLE
+}
+
+@test "verified: a copy is checked while the archive is pruned, and its result is not taken for the archive's" {
+	local before
+	cluster_start --replicas 1
+	back_up
+	ddb-archive verify
+	cluster_stop
+	cp -a "$DDB_HOME/archive" "$TEMP/copy"
+	while_pruned() { # COMMAND...
+		python3 -c 'import fcntl, subprocess, sys
+lock = open(sys.argv[1], "w")
+fcntl.lockf(lock, fcntl.LOCK_EX, 1, 2)
+sys.exit(subprocess.call(sys.argv[2:]))' "$DDB_HOME/archive-state/lock" "$@"
+	}
+	run -6 while_pruned ddb-archive verify
+	run -0 while_pruned ddb-archive verify --repo "dir:$TEMP/copy"
+	before=$(<"$DDB_HOME/archive-state/verify")
+	rm -r "${TEMP:?}"/copy/*
+	run -1 ddb-archive verify --repo "dir:$TEMP/copy"
+	run -1 ddb-archive verify --repo "dir:$TEMP/copy" --checksums
+	assert_equal "$(<"$DDB_HOME/archive-state/verify")" "$before"
+}
+
+# Sets OLD to the folder of a lost cluster in $TEMP/repo, and starts another cluster with that archive.
+lose_cluster() {
+	ddb down
+	OLD=$(dirname "$TEMP"/repo/*/t)
+	DDB_HOME_WANTED=$TEMP/second cluster_start --replicas 1 "$@"
+	ddb config set archive "dir:$TEMP/repo"
+}
+
+start_with_repo() {
+	temp_dir
+	mkdir "$TEMP/repo"
+	cluster_start --replicas 1
+	ddb config set archive "dir:$TEMP/repo"
+}
+
+is_second_over() { # TIME
+	[ "$EPOCHSECONDS" -gt "${1%.*}" ]
+}
+
+earliest_time() {
+	ddb call DescribeContinuousBackups '{"TableName":"notes"}' |
+		jq -e .ContinuousBackupsDescription.PointInTimeRecoveryDescription.EarliestRestorableDateTime
+}
+
+@test "verified: what a copy lacks of a predecessor is not offered after a recovery, and verify reports it" {
+	local part early
+	start_with_repo
+	back_up
+	part=$(parts "$TEMP/repo")
+	ddb recovery notes on
+	ddb-archive push notes
+	early=$EPOCHREALTIME
+	wait_for is_second_over "$early" # the API rounds a time up to a restorable one in the same second
+	ddb put notes '{"id":"1","v":3}'
+	ddb-archive snapshot notes
+	lose_cluster
+	mv "$part" "$TEMP/part"
+	run -0 ddb-archive recover
+	has_state DELETED
+	earliest_time | jq -e ". > $early"
+	run -2 ddb restore notes --to-time "$early" --as never
+	wait_for has_problem "table notes of the predecessor ${OLD##*/}.* are lost, and 1 backup is lost"
+	run -1 ddb-archive verify --quick
+	assert_output --partial "${part##*/} is missing"
+
+	mv "$TEMP/part" "$part"
+	ddb-archive verify
+	has_state AVAILABLE
+	ddb restore notes --to-time "$early" --as early
+	assert_equal "$(ddb get early 1 --consistent | jq .v)" 2
+
+	ddb down
+	cp -a "$TEMP/repo" "$TEMP/copy"
+	ddb-archive verify --repo "dir:$TEMP/copy"
+	rm -r "${TEMP:?}/copy/${OLD##*/}"
+	run -1 ddb-archive verify --repo "dir:$TEMP/copy"
+	assert_output --partial "the folder ${OLD##*/} lacks its manifest"
+}
+
+# bats test_tags=long
+@test "verified: the objects of a new predecessor are read at once" {
+	local part
+	start_with_repo
+	back_up
+	part=$(parts "$TEMP/repo")
+	lose_cluster
+	printf XXXX | dd of="$part" bs=1 seek=40 conv=notrunc status=none
+	ddb create other --key id
+	ddb-archive push other
+	ddb-archive mend
+	ddb-archive adopt
+	wait_for has_problem "table notes of the predecessor .* is damaged"
+	has_state DELETED
 }
 
 @test "verified: status fails while the archive needs a key that the cluster lacks" {
@@ -168,42 +272,37 @@ has_snapshots() { # N
 
 # bats test_tags=long
 @test "verified: the backups of a predecessor are checked, and its folder is missed when it expires" {
-	local old part before
-	temp_dir
-	mkdir "$TEMP/repo"
-	cluster_start --replicas 1
-	ddb config set archive "dir:$TEMP/repo"
+	local part before
+	start_with_repo
 	back_up
-	cluster_stop
-	old=$(dirname "$TEMP"/repo/*/t)
-	DDB_HOME_WANTED=$TEMP/second cluster_start --replicas 1 --mend-every 1s
-	ddb config set archive "dir:$TEMP/repo"
+	lose_cluster --mend-every 1s
 	ddb-archive recover
 	wait_for has_state AVAILABLE
-	part=$(parts "$old")
+	part=$(parts "$OLD")
 	mv "$part" "$TEMP/part"
-	before=$(find "$old" -type f | sort)
-	wait_for has_problem "table notes of the predecessor ${old##*/}: 1 backup is lost"
+	before=$(find "$OLD" -type f | sort)
+	wait_for has_problem "table notes of the predecessor ${OLD##*/}.* 1 backup is lost"
 	has_state DELETED
-	assert_equal "$(find "$old" -type f | sort)" "$before"
+	assert_equal "$(find "$OLD" -type f | sort)" "$before"
 	mv "$TEMP/part" "$part"
 	wait_for has_state AVAILABLE
 	wait_for ddb status -q
-	mv "$old" "$TEMP/expired"
-	wait_for has_problem "the folder ${old##*/} lacks its manifest"
-	mv "$TEMP/expired" "$old"
+	mv "$OLD" "$TEMP/expired"
+	wait_for has_problem "the folder ${OLD##*/} lacks its manifest"
+	mv "$TEMP/expired" "$OLD"
 	wait_for ddb status -q
 }
 
 # bats test_tags=long
 @test "verified: an archive too large for one check is read completely within the scrub interval" {
-	local i
+	local i part
 	cluster_start --replicas 1 --mend-every 1s --scrub 10s
 	back_up
-	for i in {1..300}; do # foreign files make the listing long
-		: >"$(dirname "$DDB_HOME"/archive/*/t)/foreign-$i"
+	part=$(parts)
+	for i in {1..300}; do # abandoned uploads make the listing long
+		: >"$(printf '%s/%08x-%016x-%016x' "${part%/*}" "$i" 1 1)"
 	done
-	printf XXXX | dd of="$(parts)" bs=1 seek=40 conv=notrunc status=none
+	printf XXXX | dd of="$part" bs=1 seek=40 conv=notrunc status=none
 	wait_for -t 60 has_problem 'table notes.* is damaged'
 	wait_for has_metric 'verified_seconds.*reading' -gt "$(date +%s)"
 }

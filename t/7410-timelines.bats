@@ -371,7 +371,7 @@ cold_copy() {
 }
 
 # bats test_tags=long
-@test "timeline: verify covers a predecessor by its id, and by itself after the take-over" {
+@test "timeline: verify covers a predecessor, before and after the take-over" {
 	local part
 	production
 	on real ddb down
@@ -380,7 +380,7 @@ cold_copy() {
 	on drill ddb-archive verify --cluster "$OLD"
 	part=$(find "$TEMP/repo/$OLD" -type f -path '*/log/*' | sort | tail -n 1)
 	truncate -s 20 "$part"
-	on drill ddb-archive verify
+	run -1 on drill ddb-archive verify
 	run -1 on drill ddb-archive verify --cluster "$OLD"
 	on drill ddb-archive take-over --cluster "$OLD"
 	run -1 on drill ddb-archive verify

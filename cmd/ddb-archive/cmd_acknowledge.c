@@ -1,4 +1,4 @@
-/* ddb-archive acknowledge: an operator has accepts gaps, damage or failed backups, so `ddb status` stops failing. */
+/* ddb-archive acknowledge: an operator accepts gaps, damage or failed backups, so `ddb status` stops failing. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -7,11 +7,11 @@
 #include "cmd.h"
 #include "folder/folder.h"
 #include "folder/tables.h"
+#include "format/findings.h"
 #include "format/inventory.h"
 #include "format/job_notice.h"
 #include "run/control_plane.h"
 #include "timeline/timeline.h"
-#include "verify/findings.h"
 
 struct acknowledging {
 	const char *table; /* NULL for all */
@@ -90,7 +90,7 @@ int cmd_acknowledge(int argc, char **argv)
 	if (code == 0 && k.gaps == 0)
 		log_info("there is no new gap");
 	else if (code == 0)
-		log_info("%" PRIu64 " gap%s acknowledged; `ddb status` follows in about ten seconds", k.gaps,
+		log_info("%" PRIu64 " gap%s acknowledged; `ddb status` follows within half a minute", k.gaps,
 		         k.gaps == 1 ? " is" : "s are");
 	timeline_close(&a);
 	return code;

@@ -15,6 +15,7 @@
 #include "data/attr.h"
 #include "data/namespace.h"
 #include "format/backup.h"
+#include "format/findings.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 #include "format/progress.h"
@@ -25,7 +26,6 @@
 #include "run/reporter.h"
 #include "timeline/timeline.h"
 #include "verify/faults.h"
-#include "verify/findings.h"
 #include "verify/mend.h"
 
 #define SYSTEM_READ_MS 5000 /* below format level 11 DeleteTable waits for a system backup, for 13 s at most */

@@ -3,19 +3,17 @@
  * --for-agent.  That run reads a share of the objects instead of those that the tables need at present.
  */
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/mem.h"
 #include "cmd.h"
 #include "folder/folder.h"
 #include "folder/reunion.h"
-#include "format/predecessor.h"
+#include "format/findings.h"
 #include "run/reporter.h"
 #include "timeline/timeline.h"
-#include "verify/findings.h"
+#include "verify/alarms.h"
 #include "verify/mend.h"
 #include "verify/verify.h"
 
@@ -40,44 +38,6 @@ static struct faults_share choose_share(const struct mending *m)
 	double places = m->scrub_ms > 0 ? 1 + FINDINGS_PLACES * elapsed_ms / (PASS_SHARE * (double)m->scrub_ms) : 0;
 
 	return (struct faults_share){ m->state.place, (uint64_t)MIN(places, FINDINGS_PLACES), FINDINGS_PLACES };
-}
-
-/*
- * Nothing commits in the folder of a lost cluster, so a rule that expires objects by age takes its manifest, too.  Its
- * backups then just vanish from the listings.  That is reported once, and withdrawn if they come back.
- */
-static int check_predecessor(struct mending *m, struct archive *view, struct buf *inherited)
-{
-	bool had_backups = m->state.inherited.n > 0 &&
-	                   memmem(m->state.inherited.p, m->state.inherited.n, view->id, strlen(view->id)) != NULL;
-	struct folder_info info;
-	int code;
-
-	m->v.has_backups = false;
-	code = verify_folder(view, &m->v);
-	if (code == DDB_EXIT_UNAVAILABLE)
-		return code;
-	if (code == 0 && m->v.has_backups) {
-		buf_str(inherited, view->id);
-		return had_backups ? 0 : findings_put(&m->a, view->id, &(struct finding){ .table = FINDINGS_MANIFEST });
-	}
-	if (had_backups &&
-	    (code != 0 || (folder_info(view, &info) == 0 && info.head.serial == 0 && info.head.heartbeat.serial == 0)))
-		return verify_record_lost_rows(&m->a, view->id, code != 0 ? "a readable manifest" : "its manifest");
-	return 0;
-}
-
-static int check_predecessors(struct mending *m)
-{
-	struct predecessor_walk w = predecessor_walk_begin(&m->a);
-	struct buf inherited = { 0 };
-
-	m->v.reads_present = false;
-	while (predecessor_walk_next(&w))
-		w.code = check_predecessor(m, &w.view, &inherited);
-	buf_fini(&m->state.inherited);
-	m->state.inherited = inherited;
-	return predecessor_walk_end(&w);
 }
 
 static int store_state(struct archive *a, void *arg)
@@ -110,10 +70,10 @@ static int record_check(struct mending *m)
 /* `ddb status` and `ddb doctor` learn of the check as they do of a run of verify. */
 static void record_result(struct archive *a)
 {
-	struct findings_sum sum;
+	struct alarms sum;
 
-	if (findings_sum(a, &sum) == 0)
-		cron_record(a, "verify", sum.alarms > 0 ? DDB_EXIT_NEGATIVE : 0);
+	if (alarms_read(a, &sum) == 0)
+		cron_record(a, "verify", sum.losses > 0 ? DDB_EXIT_NEGATIVE : 0);
 	free(sum.text);
 }
 
@@ -141,7 +101,7 @@ static int check_and_repair(struct mending *m, bool changed)
 	mended = mend_tables(&m->a, m->v.names, m->v.n);
 	if (changed)
 		m->state.mended = info.head.serial;
-	if (m->v.n == 0 && (code = check_predecessors(m)) == 0 && (code = record_check(m)) == 0)
+	if (m->v.n == 0 && (code = verify_predecessors(&m->a, &m->v)) == 0 && (code = record_check(m)) == 0)
 		record_result(&m->a);
 	return mended != 0 ? mended : code != 0 ? code : reunited;
 }
@@ -193,7 +153,6 @@ int cmd_mend(int argc, char **argv)
 		code = check_and_repair(&m, changed);
 	if (code == 0 && !for_agent)
 		code = verify_need_keys(&m.a, &m.v);
-	buf_fini(&m.state.inherited);
 	reporter_close(reporter);
 	timeline_close(&m.a);
 	return code == 0 && backups && m.v.lost_backups > 0 ? DDB_EXIT_NEGATIVE : code;

@@ -13,13 +13,14 @@
 #include "cmd.h"
 #include "data/table.h"
 #include "format/access_object.h"
+#include "format/findings.h"
 #include "format/inventory.h"
 #include "os/privilege.h"
 #include "pitr/history.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
 #include "timeline/timeline.h"
-#include "verify/findings.h"
+#include "verify/verify.h"
 
 struct row {
 	char *name;
@@ -90,13 +91,11 @@ static uint64_t lag_us(const struct status *s, const struct row *r)
 static uint64_t last_verified(struct archive *a)
 {
 	struct findings_state state;
-	struct last_run last = { .done = 0 };
+	struct last_run last;
 
 	findings_get_state(a, &state);
-	buf_fini(&state.inherited);
-	if (archive_is_configured(a))
-		cron_last(a, "verify", &last);
-	return MAX(state.listed, last.done);
+	cron_last(a, "verify", &last);
+	return archive_is_configured(a) ? MAX(state.listed, last.done) : state.listed;
 }
 
 static int show_rows(struct status *s, bool json)
@@ -194,7 +193,7 @@ static void put_command_metric(const struct archive *a, struct buf *out, const c
 
 	put_help(out, name, help);
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
-		if (cron_last(a, commands[i], &last))
+		if (cron_last(a, strcmp(commands[i], "verify") == 0 ? verify_run_name(a) : commands[i], &last))
 			buf_fmt(out, "%s{command=\"%s\"} %" PRIu64 "\n", name, commands[i],
 			        done ? last.done / 1000000 : last.code);
 }

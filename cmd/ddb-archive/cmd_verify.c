@@ -9,20 +9,20 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cmd.h"
+#include "folder/commit.h"
+#include "folder/folder.h"
+#include "folder/folder_listing.h"
+#include "folder/last_commit.h"
+#include "folder/upload.h"
 #include "format/clusters.h"
 #include "format/predecessor.h"
 #include "os/privilege.h"
 #include "run/cron.h"
-#include "folder/commit.h"
-#include "folder/folder.h"
-#include "folder/upload.h"
-#include "folder/last_commit.h"
-#include "timeline/succession.h"
 #include "timeline/timeline.h"
 #include "verify/verify.h"
 
-#define LISTED_NAMES 1000
 #define STATE "verify-state"
+#define AFTER_ALL_NAMES "~"
 
 /*
  * The state file for the next run.  "turn N" counts the completed samples, and "from NAME" is where a run stopped at
@@ -56,76 +56,53 @@ static int save_state(const struct state *s)
 	return rc == 0 ? 0 : DDB_EXIT_IO;
 }
 
-/* --- folders ------------------------------------------------------------------------------------------------------ */
-
-static int by_id(const void *a, const void *b)
-{
-	return strcmp(((const struct archive *)a)->id, ((const struct archive *)b)->id);
-}
-
-/* Append the predecessors that a has taken over; nobody else verifies those. */
-static int add_taken(struct archive *a, struct archive **folder, size_t *folders)
-{
-	struct predecessor_walk w = predecessor_walk_begin(a);
-
-	while (predecessor_walk_next(&w)) {
-		enum succession_state state;
-
-		w.code = succession_state(a, w.view.id, &state);
-		if (state == SUCCESSION_TAKEN)
-			MEM_PUSH(*folder, *folders, w.view);
-	}
-	return predecessor_walk_end(&w);
-}
-
-/*
- * The folders ascend, so one resume point serves all.  Without the key the checksums are still verified, and then the
- * predecessors are unknown.
- */
-static int verify_folders(struct archive *named, struct verify *v, bool sums)
-{
-	struct archive *folder = mem_copy(named, sizeof *named);
-	size_t folders = 1;
-	int code = 0;
-
-	if (v->n == 0 && !v->is_named && folder_try_refresh(named) == REPO_OK)
-		code = add_taken(named, &folder, &folders);
-	qsort(folder, folders, sizeof *folder, by_id);
-	for (size_t i = 0; i < folders && code == 0 && v->search.at == NULL; i++)
-		code = sums ? verify_checksums(&folder[i], v) : verify_folder(&folder[i], v);
-	free(folder);
-	if (v->is_unrecorded)
-		log_warn("verify: the result cannot be stored in the archive, so `ddb status` may not show it yet");
-	return code == 0 ? verify_need_keys(named, v) : code;
-}
-
-/* --- the command -------------------------------------------------------------------------------------------------- */
-
-/* Each folder that is verified by name has a resume point of its own. */
+/* Each folder that is verified by name, and each copy, has a resume point of its own. */
 static char *usual_state_path(const struct archive *a)
 {
-	char *name = predecessor_is_view(a) ? mem_fmt(STATE "-%s", a->id) : mem_str(STATE),
-	     *path = archive_state_file(a, name);
+	char *name = predecessor_is_view(a)     ? mem_fmt(STATE "-%s", a->id)
+	             : archive_is_configured(a) ? mem_str(STATE)
+	                                        : mem_fmt(STATE "-%016" PRIx64, a->repo_hash);
+	char *path = archive_state_file(a, name);
 
 	free(name);
 	return path;
 }
 
-static int run_verify(struct archive *named, struct verify *v, struct state *s, bool sums)
+/* --- the command -------------------------------------------------------------------------------------------------- */
+
+/*
+ * The named folder comes first, and then its predecessors in the order of their names.  So a resume point lies either
+ * in the first, or after all of it.  Without the key the checksums are still verified, but the predecessors are unknown.
+ */
+static int verify_folders(struct archive *named, struct verify *v, const char *from)
+{
+	bool is_in_first = from[0] == '\0' || bytes_starts(bytes_str(from), bytes_str(named->id));
+	int code;
+
+	v->search.from = is_in_first ? from : AFTER_ALL_NAMES;
+	code = verify_folder(named, v);
+	v->search.from = is_in_first ? NULL : from;
+	if (code == 0 && v->n == 0 && !v->is_named && folder_try_refresh(named) == REPO_OK)
+		code = verify_predecessors(named, v);
+	if (v->is_unrecorded)
+		log_warn("verify: the result cannot be stored in the archive, so `ddb status` may not show it yet");
+	return code == 0 ? verify_need_keys(named, v) : code;
+}
+
+static int run_verify(struct archive *named, struct verify *v, struct state *s)
 {
 	struct faults_search *search = &v->search;
 	int code;
 
 	search->share.first = s->turn * search->share.some;
-	search->from = s->from[0] != '\0' ? s->from : NULL;
-	code = verify_folders(named, v, sums);
+	code = verify_folders(named, v, s->from);
 	if (code != 0)
 		return code;
 	s->turn += search->at == NULL && search->share.of > 1;
 	snprintf(s->from, sizeof s->from, "%s", search->at != NULL ? search->at : "");
 	log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB%s%s", search->objects, search->bytes >> 20,
 	         search->at != NULL ? "; the next run resumes at " : "", s->from);
-	return save_state(s) != 0 ? DDB_EXIT_IO : search->at != NULL ? DDB_EXIT_INCOMPLETE : 0;
+	return save_state(s) != 0 ? DDB_EXIT_IO : search->at != NULL ? DDB_EXIT_INCOMPLETE : v->skipped;
 }
 
 /* An archive that has vanished completely leaves no other finding. */
@@ -142,28 +119,31 @@ static bool has_vanished(struct archive *a)
 	return true;
 }
 
-static bool find_upload(void *found, const char *name, uint64_t bytes)
+/* Without any commit, a copy has no rows that could be wrong.  It must then have the objects of format 1, and no others. */
+static int need_manifest(struct archive *a)
 {
-	(void)bytes;
-	*(bool *)found = upload_parse(strchr(name, '/') + 1, &(uint64_t){ 0 });
-	return !*(bool *)found;
-}
-
-/* Without any commit, a copy has no rows that could be wrong.  Its data objects show that it should have some. */
-static bool lacks_manifest(struct archive *a)
-{
-	char *prefix = mem_fmt("%s/", a->id);
+	struct folder_listing l = { .bytes = 0 };
 	struct folder_info info;
-	bool lacks = false;
+	int code;
 
-	if (folder_try_refresh(a) == REPO_OK && folder_info(a, &info) == 0 && info.head.serial == 0)
-		repo_list_first(a->repo, prefix, LISTED_NAMES, find_upload, &lacks);
-	if (lacks)
-		log_err("the folder %s has data objects, but no manifest, so nothing can be restored from it; copy "
-		        "%s" COMMIT_DIR ", too",
-		        a->id, prefix);
-	free(prefix);
-	return lacks;
+	if (folder_try_refresh(a) != REPO_OK || folder_info(a, &info) != 0 || info.head.serial > 0)
+		return 0; /* the check reports a manifest that cannot be read */
+	code = folder_listing_read(a, "", &l);
+	if (code == 0 && l.objects.n == 0)
+		code = archive_error(
+			a, DDB_EXIT_NEGATIVE,
+			"the repository has no folder %s, so nothing of this cluster can be restored from it; "
+			"check the path, and whether its disk is mounted",
+			a->id);
+	for (size_t i = 0; i < l.objects.n && code == 0; i++)
+		if (upload_parse(row_list_at(&l.objects, i).key, &(uint64_t){ 0 }))
+			code = archive_error(
+				a, DDB_EXIT_NEGATIVE,
+				"the folder %s has data objects, but no manifest, so nothing can be restored from "
+				"it; copy %s/" COMMIT_DIR ", too",
+				a->id, a->id);
+	folder_listing_fini(&l);
+	return code;
 }
 
 /* "1/30" */
@@ -205,7 +185,7 @@ int cmd_verify(int argc, char **argv)
 	struct state state = { .turn = 0 };
 	struct cron cron = { .lock = -1 };
 	struct archive a, named;
-	struct verify v = { .search = { &cron, { .some = !quick, .of = 1 } },
+	struct verify v = { .search = { &cron, { .some = !quick, .of = 1 }, .only_checksums = sums },
 		            .names = argv + i,
 		            .n = (size_t)(argc - i),
 		            .is_thorough = true,
@@ -220,16 +200,18 @@ int cmd_verify(int argc, char **argv)
 	clusters_check_id(&usage, cluster);
 	code = timeline_open(&a, &o);
 	named = cluster != NULL ? predecessor_view(&a, cluster) : a;
+	v.only_reads = !archive_is_configured(&a); /* and the locks are about the cluster's own archive */
 	if (code == 0)
-		code = cron_begin(&cron, &a, "verify", CRON_VERIFY | CRON_READ, &when);
+		code = cron_begin(&cron, &a, verify_run_name(&a), v.only_reads ? 0 : CRON_VERIFY | CRON_READ, &when);
 	if (code == 0)
 		code = cluster != NULL ? clusters_need_other(&named) : clusters_need_own(&a, &o);
+	if (code == 0 && v.only_reads)
+		code = need_manifest(&named);
 	if (code == 0) {
-		v.only_reads = !archive_is_configured(&a);
-		v.findings += has_vanished(&a) || (v.only_reads && lacks_manifest(&named));
+		v.findings += has_vanished(&a);
 		state.path = path != NULL ? mem_str(path) : usual_state_path(&named);
 		load_state(&state);
-		code = run_verify(&named, &v, &state, sums);
+		code = run_verify(&named, &v, &state);
 	}
 	if (v.findings > 0)
 		code = DDB_EXIT_NEGATIVE;

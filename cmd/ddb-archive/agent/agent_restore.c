@@ -11,6 +11,7 @@
 #include "folder/folder.h"
 #include "folder/tables.h"
 #include "format/backup.h"
+#include "format/findings.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 #include "pitr/history.h"
@@ -207,6 +208,8 @@ static int find_table_at(struct agent_request *q, uint64_t time, struct archive 
 
 	if (code == 0)
 		code = pitr_table(of, table, p);
+	if (code == 0)
+		code = findings_exclude(of, &p->coverage);
 	if (code != 0)
 		return code;
 	if (!predecessor_is_view(of))

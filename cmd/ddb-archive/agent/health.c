@@ -45,49 +45,42 @@ struct health {
 	char *state;         /* that source: the directory of the notice */
 	uint64_t lost_at;    /* from last_commit_lost_at */
 	struct verifier *verifier;
-	struct health_pipe_message gaps;
-	struct trouble gap;
-	char *gap_source;
 	bool follows;      /* push --follow should run */
 	unsigned still_ms; /* since its last progress; counted in ticks, so a host that hangs as a whole adds nothing */
 };
 
 static void apply_message(struct health *h, const struct health_pipe_message *n, uint64_t now)
 {
-	if (n->event == HEALTH_PIPE_PROGRESS) {
+	switch ((enum health_pipe_event)n->event) {
+	case HEALTH_PIPE_PROGRESS:
 		h->still_ms = 0;
-		return;
-	}
-	if (n->event == HEALTH_PIPE_STALLED || n->event == HEALTH_PIPE_FOLLOWS) {
+		break;
+	case HEALTH_PIPE_STALLED:
 		h->round = *n;
-		return;
-	}
-	if (n->event == HEALTH_PIPE_DAMAGE) {
-		verifier_hurry(h->verifier);
-		return;
-	}
-	if (n->event == HEALTH_PIPE_GAPS) {
-		h->gaps = *n;
-		return;
-	}
-	if (n->event == HEALTH_PIPE_AHEAD) {
+		break;
+	case HEALTH_PIPE_AHEAD:
 		h->ahead = *n;
-		return;
-	}
-	if (n->event == HEALTH_PIPE_FAILED) {
+		break;
+	case HEALTH_PIPE_DAMAGE:
+		verifier_hurry(h->verifier);
+		break;
+	case HEALTH_PIPE_FAILED:
 		h->doubted = true;
 		if (!h->unwritable)
 			h->last = *n;
-		return;
-	}
-	if (n->event == HEALTH_PIPE_UNWRITABLE) {
+		break;
+	case HEALTH_PIPE_UNWRITABLE:
 		h->last = *n;
 		h->failing_until = 0;
-	} else if (h->doubted && !h->unwritable) {
-		h->failing_until = now + HEALTH_QUIET_MS;
+		h->unwritable = true;
+		h->doubted = false;
+		break;
+	case HEALTH_PIPE_WRITABLE:
+		if (h->doubted && !h->unwritable)
+			h->failing_until = now + HEALTH_QUIET_MS;
+		h->unwritable = h->doubted = false;
+		break;
 	}
-	h->unwritable = n->event == HEALTH_PIPE_UNWRITABLE;
-	h->doubted = false;
 }
 
 /* A missing directory is fine: the first write creates it. */
@@ -107,7 +100,7 @@ static void report_trouble(struct health *h, uint64_t now)
 		       "nodes",
 	};
 	const struct health_pipe_message *n = h->unwritable || now < h->failing_until ? &h->last
-	                                      : h->round.event == HEALTH_PIPE_STALLED ? &h->round
+	                                      : h->round.why[0] != '\0'               ? &h->round
 	                                      : h->still_ms >= HEALTH_PIPE_STILL_MS   ? &still
 	                                                                              : NULL;
 	char *source, *text = NULL;
@@ -187,22 +180,12 @@ static void keep_alive(struct health *h)
 		job_start(h->jobs, (const char *const[]){ "probe", "--keep-alive", NULL });
 }
 
-static void report_gaps(struct health *h)
-{
-	char *text = mem_fmt("%.*s: the times in a gap cannot be restored; `ddb-archive list --gaps` shows them, and "
-	                     "`ddb-archive acknowledge` ends this report",
-	                     (int)sizeof h->gaps.why, h->gaps.why);
-
-	trouble_tell(&h->gap, h->autoadmin, h->gaps.why[0] != '\0' ? text : NULL);
-	free(text);
-}
-
 void health_set_following(struct health *h, bool follows)
 {
 	h->follows = follows;
 	if (follows)
 		return;
-	h->gaps.why[0] = h->ahead.why[0] = '\0';
+	h->ahead.why[0] = '\0';
 	settings_archive_note_reach(h->a->home, 0);
 }
 
@@ -224,7 +207,6 @@ static void on_tick(uv_timer_t *t)
 	keep_alive(h);
 	report_loss(h);
 	verifier_tick(h->verifier);
-	report_gaps(h);
 	if (!timeline_has_changed(h->a)) /* else all jobs fail, and the agent is about to start anew */
 		report_trouble(h, now);
 }
@@ -249,8 +231,6 @@ struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs
 	}
 	h->state = mem_fmt("%s/" ARCHIVE_STATE_DIR, a->home);
 	h->loss = (struct trouble){ .kind = "archive", .home = h->state };
-	h->gap_source = mem_fmt("%s (gaps)", a->home);
-	h->gap = (struct trouble){ .kind = "archive", .home = h->gap_source };
 	settings_archive_note_directory(a->home, 0, 0);
 	uv_timer_init(loop, &h->timer);
 	h->timer.data = h;
@@ -276,6 +256,5 @@ void health_free(struct health *h)
 		return;
 	health_pipe_close(&h->pipe);
 	free(h->state);
-	free(h->gap_source);
 	free(h);
 }

@@ -5,7 +5,7 @@
  * object.  So a healthy archive gets no probes.  If the first probe succeeds, the failure affects only some
  * objects.  It then counts as trouble until there has been no failure for HEALTH_QUIET_MS.
  * An archive that has vanished counts as trouble for as long as its notice exists (folder/last_commit.h).
- * So does a gap, for as long as push --follow reports it, and a push --follow that makes no progress.
+ * So does a push --follow that makes no progress.
  * It also drives the verifier, and passes on the signs of damage.
  * A directory may hang, so a thread of the pool looks at it.
  * A repository outside the home also has the job of timeline/keepalive.h.

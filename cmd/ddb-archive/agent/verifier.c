@@ -17,22 +17,26 @@
 #include "base/metrics.h"
 #include "calls/trouble.h"
 #include "folder/folder.h"
+#include "format/findings.h"
+#include "format/predecessor.h"
 #include "home/here.h"
 #include "run/cron.h"
-#include "verify/findings.h"
+#include "verify/alarms.h"
 
 #define MS 1000u          /* microseconds */
 #define LOOK_MS 30000     /* between refreshes of a bucket's manifest, */
-#define ALARMED_MS 8000   /* and the same while there is something to report */
+#define ALARMED_MS 8000   /* and the same while there is something to report, or for format 1 in a directory */
 #define AGAIN_MS 10000    /* the first pause after a sign of damage */
 #define HURRY_MS 3000     /* at least so long between two checks that such signs cause */
 #define SPREAD_MS 30000   /* of the hosts' delays, at least */
 #define OVERDUE_MS 600000 /* a check may take so long, besides three intervals */
 
 struct view {
-	struct findings_sum sum;
+	struct alarms sum;
 	struct findings_state state;
+	size_t predecessors;
 	bool is_empty; /* nothing has been archived yet */
+	bool is_cheap; /* to read again: it is a manifest in a directory */
 	uint64_t ran;  /* when a check of this home last ended */
 };
 
@@ -105,6 +109,8 @@ static void read_rows(struct pool_task *t, struct archive *a)
 {
 	struct verifier *v = (struct verifier *)t;
 	struct last_run last;
+	struct predecessor *links = NULL;
+	struct folder_info info;
 	bool exists = true;
 
 	cron_last(a, "verify", &last);
@@ -112,14 +118,22 @@ static void read_rows(struct pool_task *t, struct archive *a)
 	v->next = (struct view){ .ran = last.ran };
 	if (!v->refreshes)
 		return;
-	v->has_failed = folder_try_refresh(a) != REPO_OK || findings_sum(a, &v->next.sum) != 0 ||
+	v->has_failed = folder_try_refresh(a) != REPO_OK || alarms_read(a, &v->next.sum) != 0 ||
 	                findings_get_state(a, &v->next.state) != 0 ||
+	                predecessor_list(a, &links, &v->next.predecessors) != 0 ||
 	                (v->next.state.listed == 0 && folder_exists(a, &exists) != 0);
 	v->next.is_empty = !exists;
-	buf_fini(&v->next.state.inherited);
+	free(links);
+	v->next.is_cheap = a->dir != NULL && !v->has_failed && folder_info(a, &info) == 0 && !info.is_legacy;
 }
 
-/* Whoever has found new damage may not have repaired it. */
+/* Whoever has found new damage may not have repaired it, and nobody has read the objects of a new predecessor. */
+static bool needs_check(const struct view *before, const struct view *after)
+{
+	return after->sum.losses != before->sum.losses || after->sum.objects > before->sum.objects ||
+	       after->predecessors > before->predecessors;
+}
+
 static void on_rows(struct pool_task *t)
 {
 	struct verifier *v = (struct verifier *)t;
@@ -128,13 +142,16 @@ static void on_rows(struct pool_task *t)
 	v->looks = false;
 	if (!v->refreshes)
 		return;
+	if (v->looked_ms == 0) /* the check after the start covers these */
+		v->now.predecessors = v->next.predecessors;
 	v->looked_ms = clock_ms();
-	if (!v->has_failed && (v->next.sum.alarms != v->now.sum.alarms || v->next.sum.objects > v->now.sum.objects))
+	if (!v->has_failed && needs_check(&v->now, &v->next))
 		verifier_hurry(v);
 	free(v->has_failed ? v->next.sum.text : v->now.sum.text);
 	if (!v->has_failed)
 		v->now = v->next;
 	v->now.is_empty &= !v->has_failed;
+	v->now.is_cheap &= !v->has_failed;
 	if (v->now.is_empty)
 		v->unchecked = now;
 	if (v->now.state.listed <= now)
@@ -175,8 +192,8 @@ void verifier_tick(struct verifier *v)
 	report_missing_key(v);
 	if (v->looks || !net_is_up(v->o.autoadmin))
 		return;
-	v->refreshes = (v->o.a->dir != NULL && !v->has_failed) || is_due(v, clock_wall_us()) || v->looked_ms == 0 ||
-	               now_ms >= v->looked_ms + (v->now.sum.text != NULL ? ALARMED_MS : LOOK_MS);
+	v->refreshes = v->now.is_cheap || is_due(v, clock_wall_us()) || v->looked_ms == 0 ||
+	               now_ms >= v->looked_ms + (v->now.sum.text != NULL || v->o.a->dir != NULL ? ALARMED_MS : LOOK_MS);
 	v->looks = true;
 	pool_submit(v->o.pool, &v->look);
 }
@@ -189,7 +206,7 @@ void verifier_print_metrics(const struct verifier *v, struct buf *out)
 	struct metrics_gauge g[] = {
 		{ (int64_t)v->now.sum.objects },
 		{ (int64_t)v->now.sum.backups },
-		{ (int64_t)v->now.sum.alarms },
+		{ (int64_t)v->now.sum.losses },
 		{ (int64_t)(s->listed / 1000000) },
 		{ (int64_t)(s->read / 1000000) },
 		{ now > (s->listed > 0 ? s->listed : v->unchecked) + slack },
@@ -219,7 +236,7 @@ struct verifier *verifier_new(const struct verifier_options *o)
 	*v = (struct verifier){
 		.look = { .work = read_rows, .done = on_rows },
 		.o = *o,
-		.damage = { .kind = "archive", .source = "the damaged objects" },
+		.damage = { .kind = "archive", .source = "the losses of the archive", .cause = TROUBLE_LOSS },
 		.key = { .kind = "archive", .home = o->a->home, .process = "the keys" },
 		.is_shared = here_lacks_some(o->a->home, &o->a->cluster),
 		.wanted = clock_wall_us(),

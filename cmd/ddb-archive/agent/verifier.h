@@ -1,6 +1,6 @@
 /*
- * verifier: starts the periodic check of the archive, and reports what any check has found (verify/findings.h).
- * The check is a job.  The rows are read by a thread of the pool, because the repository may hang.
+ * verifier: starts the periodic check of the archive, and reports gaps and what any check has found
+ * (verify/alarms.h).  The check is a job.  A thread of the pool reads the rows, because the repository may hang.
  */
 #ifndef ARCHIVE_AGENT_VERIFIER_H
 #define ARCHIVE_AGENT_VERIFIER_H

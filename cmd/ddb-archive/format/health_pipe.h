@@ -13,9 +13,7 @@ enum health_pipe_event {
 	HEALTH_PIPE_FAILED,     /* a request to the repository has failed */
 	HEALTH_PIPE_UNWRITABLE, /* the probe could not write its object */
 	HEALTH_PIPE_WRITABLE,   /* the probe has written its object */
-	HEALTH_PIPE_STALLED,    /* after a round of push --follow: some table fails repeatedly, for any reason */
-	HEALTH_PIPE_FOLLOWS,    /* after a round of push --follow: no table does */
-	HEALTH_PIPE_GAPS,       /* after a round of push --follow: the gaps that are not acknowledged, or no text */
+	HEALTH_PIPE_STALLED,    /* after a round of push --follow: what fails repeatedly; empty: nothing does */
 	HEALTH_PIPE_AHEAD,      /* likewise: whose timestamps are ahead of the clocks; empty: no table's */
 	HEALTH_PIPE_DAMAGE,     /* the manifest cannot be read, or lacks what it should have, so a check is due */
 	HEALTH_PIPE_PROGRESS,   /* push --follow has gone on to another request to a leader, or to another table */

@@ -9,6 +9,7 @@
 #include "data/attr.h"
 #include "folder/tables.h"
 #include "format/backup.h"
+#include "format/findings.h"
 #include "format/predecessor.h"
 
 struct coverage_period history_window(const struct coverage *c)
@@ -93,15 +94,18 @@ int history_last_backup(struct archive *a, uint64_t table, uint64_t until, uint6
 
 /*
  * Put the periods of a table before those in *v, cut off at `end`.  The leaders of a predecessor cannot make a time
- * final, so its times also end before its intents.
+ * final, so its times also end before its intents.  is_offered: leave out what this cluster has found lost there.
  */
-static int add_earlier(struct archive *of, uint64_t table, uint64_t end, struct coverage_period **v, size_t *n)
+static int add_earlier(struct archive *of, uint64_t table, uint64_t end, bool is_offered, struct coverage_period **v,
+                       size_t *n)
 {
 	struct coverage_period *earlier;
 	struct coverage c;
 	int code = tables_get(of, table, &c);
 	size_t count;
 
+	if (code == 0 && is_offered)
+		code = findings_exclude(of, &c);
 	c.time = MIN(predecessor_is_view(of) ? history_whole(&c, c.time) : c.time, end);
 	count = coverage_periods(&c, COVERAGE_LOST, &earlier);
 	count -= count > 0 && earlier[count - 1].from == end;
@@ -127,14 +131,14 @@ int history_periods(struct archive *a, uint64_t table, struct coverage_period **
 
 	*out = NULL;
 	*n = 0;
-	code = add_earlier(a, table, before, out, n);
+	code = add_earlier(a, table, before, true, out, n);
 	for (unsigned i = 0; i < PREDECESSOR_DEPTH_MAX && code == 0; i++) {
 		uint64_t end = *n > 0 ? MIN(before, (*out)[0].from) : before;
 
 		if ((code = predecessor_step_back(&of, &table, &found)) != 0 || !found)
 			break;
 		if ((code = predecessor_limit(a, of.id, &end)) == 0 && end > 0)
-			code = add_earlier(&of, table, before = end, out, n);
+			code = add_earlier(&of, table, before = end, true, out, n);
 	}
 	return code;
 }
@@ -150,7 +154,7 @@ int history_find(struct archive *a, uint64_t *table, uint64_t time)
 		struct coverage_period *v = NULL;
 		size_t n = 0;
 
-		code = add_earlier(&of, id, UINT64_MAX, &v, &n);
+		code = add_earlier(&of, id, UINT64_MAX, false, &v, &n);
 		if (n > 0) {
 			*a = of;
 			*table = id;

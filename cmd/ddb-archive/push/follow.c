@@ -81,7 +81,6 @@ static void run_round(struct follow *f)
 		round_each(&f->round, PUSH_AT_ONCE, push_table, f);
 		round_each(&f->round, PUSH_AT_ONCE, snapshot_if_small, f);
 		code = round_commit(&f->round);
-		follow_report_gaps(f->a, f->round.tables);
 		follow_report_leap(f->a, f->round.tables);
 	}
 	if (code == 0)
@@ -100,7 +99,6 @@ static void stand_by(struct follow *f)
 		round_forget(t);
 	push_note_progress(&f->progress_ms);
 	follow_report_health(NULL, 0);
-	health_pipe_send(HEALTH_PIPE_GAPS, "");
 	settings_archive_note_reach(f->a->home, 0);
 }
 

@@ -6,8 +6,6 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "base/timestamp.h"
-#include "folder/tables.h"
 #include "format/health_pipe.h"
 #include "pitr/history.h"
 #include "settings/settings_archive.h"
@@ -83,32 +81,6 @@ void follow_report_health(const struct round_table *t, unsigned key_failures)
 		why = mem_fmt("the users, roles and keys could not be archived %u times in a row, and the agent's log "
 		              "says why",
 		              key_failures);
-	health_pipe_send(why != NULL ? HEALTH_PIPE_STALLED : HEALTH_PIPE_FOLLOWS, why != NULL ? why : "");
+	health_pipe_send(HEALTH_PIPE_STALLED, why != NULL ? why : "");
 	free(why);
-}
-
-/* A gap from before recovery was last turned on concerns nobody. */
-void follow_report_gaps(struct archive *a, const struct round_table *all)
-{
-	struct buf text = { 0 };
-	size_t open = 0;
-	int code = 0;
-
-	for (const struct round_table *t = all; t != NULL && code == 0; t = t->hh.next) {
-		struct coverage row;
-
-		code = tables_get(a, t->id, &row);
-		for (const struct coverage_range *r = row.range; r < row.range + row.ranges; r++)
-			if (r->kind == COVERAGE_GAP && !r->acknowledged && r->from >= t->since && open++ == 0) {
-				buf_fmt(&text, "the archive of table %s has a gap after ", t->name);
-				timestamp_print_seconds(&text, r->from);
-			}
-		coverage_fini(&row);
-	}
-	if (open > 1)
-		buf_fmt(&text, " (1 of %zu gaps)", open);
-	buf_u8(&text, 0);
-	if (code == 0)
-		health_pipe_send(HEALTH_PIPE_GAPS, (const char *)text.p);
-	buf_fini(&text);
 }

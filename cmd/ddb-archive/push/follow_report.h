@@ -8,6 +8,5 @@
 void follow_report_health(const struct round_table *t, unsigned key_failures);
 void follow_report_lag(const struct archive *a, const struct round_table *all); /* once the round is committed */
 void follow_report_leap(struct archive *a, struct round_table *all);
-void follow_report_gaps(struct archive *a, const struct round_table *all); /* that are not acknowledged */
 
 #endif

@@ -161,8 +161,6 @@ void round_note(struct round_table *t, int code)
 	t->failures += code != 0;
 	if (code != 0)
 		t->p.confirmed = 0;
-	else
-		t->since = push_recovery_since(&t->p.location.table);
 	t->confirmed = t->p.confirmed > 0;
 }
 

@@ -21,7 +21,6 @@ struct round_table {
 	bool listed;           /* it exists and is followed; a caller that knows better clears this */
 	int code;              /* of the last step */
 	bool confirmed;        /* by all its leaders, since round_begin */
-	uint64_t since;        /* from push_recovery_since; 0 until known */
 	unsigned failures;     /* consecutive failed steps */
 	uint64_t failing_ms;   /* when the first of them began */
 	uint64_t confirmed_ms; /* when it was last confirmed, or first listed */

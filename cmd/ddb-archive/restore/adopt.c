@@ -22,6 +22,7 @@
 #include "timeline/review.h"
 #include "timeline/succession.h"
 #include "timeline/timeline.h"
+#include "verify/verify.h"
 
 /* Returns DDB_EXIT_NEGATIVE, without logging, if this cluster has no such table. */
 static int describe(struct archive *own, const char *name, struct buf *answer, struct table *out)
@@ -116,6 +117,8 @@ static int commit_adoption(struct archive *own, struct adoption *x)
 		archive_event(own, bytes_str(event));
 		log_mute(false);
 		free(event);
+		verify_predecessors(own,
+		                    &(struct verify){ .is_silent = true }); /* a copy may lack objects of backups */
 	}
 	if (code == 0) {
 		key_usage_forget(own);

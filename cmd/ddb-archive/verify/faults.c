@@ -5,9 +5,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/exit.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "folder/commit.h"
 #include "folder/folder.h"
 #include "folder/folder_listing.h"
 #include "folder/rows.h"
@@ -21,9 +21,9 @@
 #define BATCH_MAX 256           /* objects; an archive with no more than these is small, */
 #define SMALL_BYTES (64u << 20) /* unless it is larger than this */
 #define READS_AT_ONCE 16
-#define READ_FACTOR 4 /* memory for an object that is read, as a multiple of its size */
-#define LEARNED_MAX 20000
-#define CONFIRMED_MAX 64 /* after so many faults, the listing is believed without a request for each object */
+#define READ_FACTOR 4     /* memory for an object that is read, as a multiple of its size */
+#define LEARNED_MAX 20000 /* rows in one commit */
+#define CONFIRMED_MAX 64  /* after so many faults, the listing is believed without a request for each object */
 
 struct comparison {
 	struct archive *a;
@@ -40,6 +40,7 @@ void faults_fini(struct faults *f)
 	row_list_fini(&f->suspects);
 	row_list_fini(&f->found);
 	row_list_fini(&f->learned);
+	row_list_fini(&f->counted);
 }
 
 struct bytes faults_why(const struct faults *f, const char *object)
@@ -55,8 +56,6 @@ void faults_pause(struct archive *a, unsigned failures)
 	if (a->link != NULL)
 		rpc_rest(a->link, failures * RETRY_MS);
 }
-
-/* --- the listing -------------------------------------------------------------------------------------------------- */
 
 static void add_fault(struct comparison *c, const struct manifest_row *row, enum repo_result r, const char *why)
 {
@@ -80,11 +79,17 @@ static void add_fault(struct comparison *c, const struct manifest_row *row, enum
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-static bool are_items(struct bytes data)
+struct read_result {
+	struct buf stored, raw;
+	struct manifest_row row; /* as the object describes it; its head points into raw */
+	uint64_t items;          /* of a part of a snapshot */
+};
+
+static bool count_items(struct bytes data, uint64_t *items)
 {
 	struct cur c = cur_of(data);
 
-	while (!c.bad && !cur_done(&c))
+	for (*items = 0; !c.bad && !cur_done(&c); ++*items)
 		c.bad = !item_check(cur_lenbytes(&c)) || c.bad;
 	return !c.bad;
 }
@@ -97,8 +102,10 @@ bool faults_is_data(const char *key)
 }
 
 /* A row of format 1 has no checksum, so only the head shows whether the object was stored under a wrong name. */
-static bool has_right_contents(const char *key, struct bytes head, struct bytes data)
+static bool has_right_contents(struct read_result *r, struct bytes data)
 {
+	const char *key = r->row.key;
+	struct bytes head = r->row.head;
 	uint64_t n[ARCHIVE_MATCH_MAX] = { 0 };
 	bool is_segment = archive_match(key, "t/#/g/#/log/#", n), is_part = archive_match(key, "t/#/g/#/snap/#/%", n);
 	struct bytes definition = object_bytes(head, "Definition");
@@ -113,30 +120,50 @@ static bool has_right_contents(const char *key, struct bytes head, struct bytes 
 	    attr_number(head, is_segment ? "First" : "Slot") != n[2])
 		return false;
 	if (is_segment)
-		return segment_of_row(&(struct manifest_row){ key, .head = head }, &segment) && segment.has_head &&
-		       segment_has_entries(&segment, data);
-	return !is_part || (attr_number(head, "Number") == n[3] + 1 && are_items(data));
+		return segment_of_row(&r->row, &segment) && segment.has_head && segment_has_entries(&segment, data);
+	return !is_part || (attr_number(head, "Number") == n[3] + 1 && count_items(data, &r->items));
 }
 
-/* *read: the row as the object describes it; its head points into raw. */
-static enum repo_result read_once(struct archive *a, const struct manifest_row *row, struct buf *raw,
-                                  struct manifest_row *read)
+/* An encrypted object has a checksum over its ciphertext. */
+static bool has_right_checksum(const char *name, struct bytes stored)
 {
-	char *name = mem_fmt("%s/%s", a->id, row->object);
-	struct buf data = { 0 };
-	enum repo_result r = repo_get_stored(a->repo, name, &data);
+	struct bytes object = commit_parse(name, &(uint64_t){ 0 }) ? commit_object(stored) : stored;
+	enum encrypt_result r = encrypt_check(object);
 
-	*read = (struct manifest_row){ row->key, .object = row->object, data.n, encrypt_id_of(buf_view(&data)) };
-	buf_clear(raw);
-	if (r == REPO_OK)
-		r = repo_decrypt(a->repo, name, buf_view(&data), raw);
-	buf_clear(&data);
-	if (r == REPO_OK && (!upload_matches(row, buf_view(raw)) || !object_open(buf_view(raw), &read->head, &data) ||
-	                     !has_right_contents(row->key, read->head, buf_view(&data))))
+	return r == ENCRYPT_OK || (r == ENCRYPT_NONE && object_is_whole(object));
+}
+
+static enum repo_result open_object(struct archive *a, const char *name, struct read_result *out)
+{
+	struct buf data = { 0 };
+	enum repo_result r = repo_decrypt(a->repo, name, buf_view(&out->stored), &out->raw);
+	struct bytes raw = buf_view(&out->raw);
+
+	if (r == REPO_OK && (!upload_matches(&out->row, raw) || !object_open(raw, &out->row.head, &data) ||
+	                     !has_right_contents(out, buf_view(&data))))
 		r = REPO_DAMAGED;
 	if (r == REPO_OK)
-		read->sum = load_u64(object_sum(buf_view(raw)).p);
+		out->row.sum = load_u64(object_sum(raw).p);
 	buf_fini(&data);
+	return r;
+}
+
+static enum repo_result read_once(struct archive *a, const struct manifest_row *row, bool only_checksum,
+                                  struct read_result *out)
+{
+	char *name = mem_fmt("%s/%s", a->id, row->object);
+	enum repo_result r;
+
+	buf_clear(&out->stored);
+	buf_clear(&out->raw);
+	r = repo_get_stored(a->repo, name, &out->stored);
+	out->row = *row;
+	out->row.bytes = out->stored.n;
+	out->row.key_id = encrypt_id_of(buf_view(&out->stored));
+	if (r == REPO_OK && !only_checksum)
+		r = open_object(a, name, out);
+	else if (r == REPO_OK && !has_right_checksum(row->object, buf_view(&out->stored)))
+		r = REPO_DAMAGED;
 	free(name);
 	return r;
 }
@@ -144,29 +171,34 @@ static enum repo_result read_once(struct archive *a, const struct manifest_row *
 static int read_object(struct archive *a, size_t i, void *arg)
 {
 	struct comparison *c = arg;
-	struct manifest_row row = row_list_at(&c->batch, i), read;
-	struct buf raw = { 0 };
-	enum repo_result r = read_once(a, &row, &raw, &read);
+	struct manifest_row row = row_list_at(&c->batch, i);
+	struct read_result read = { .items = 0 };
+	enum repo_result r = read_once(a, &row, c->s->only_checksums, &read);
 	int code = 0;
 
 	for (unsigned tries = 1; tries < FAULTS_TRIES && (r == REPO_FAILED || r == REPO_DAMAGED); tries++) {
 		faults_pause(a, r == REPO_FAILED ? tries : 0);
-		r = read_once(a, &row, &raw, &read);
+		r = read_once(a, &row, c->s->only_checksums, &read);
 	}
 	pthread_mutex_lock(&c->lock);
 	c->s->objects++;
-	c->s->bytes += read.bytes;
+	c->s->bytes += read.row.bytes;
 	if (r == REPO_ABSENT || r == REPO_DAMAGED || r == REPO_COLD || r == REPO_FAILED) {
-		add_fault(c, &row, r, repo_why(a->repo));
+		if (r != REPO_ABSENT || !c->s->only_checksums) /* else prune may have deleted it since the listing */
+			add_fault(c, &row, r, repo_why(a->repo));
 	} else if (r == REPO_NO_KEY) {
-		c->s->missing_key = read.key_id;
+		c->s->missing_key = read.row.key_id;
 	} else if (r != REPO_OK) {
 		code = archive_failed(a, row.object, r);
-	} else if (row.sum == 0 && faults_is_data(row.key) && c->f->learned.n < LEARNED_MAX) {
-		row_list_put(&c->f->learned, &read);
+	} else if (row.sum == 0 && faults_is_data(row.key)) {
+		row_list_put(&c->f->learned, &read.row);
 	}
+	if (r == REPO_OK && read.items > 0)
+		row_list_put(&c->f->counted,
+		             &(struct manifest_row){ row.key, .object = row.object, .sum = read.items });
 	pthread_mutex_unlock(&c->lock);
-	buf_fini(&raw);
+	buf_fini(&read.stored);
+	buf_fini(&read.raw);
 	return code;
 }
 
@@ -190,7 +222,9 @@ static bool is_in_share(struct comparison *c, const struct manifest_row *row)
 	struct faults_search *s = c->s;
 	char *name = mem_fmt("%s/%s", c->a->id, row->key);
 	uint64_t place = bytes_fnv(BYTES_FNV, bytes_str(name)) >> 20;
-	bool is = s->reads_small && c->listed.objects.n <= BATCH_MAX && c->listed.bytes <= SMALL_BYTES;
+	size_t of_tables = c->listed.objects.n -
+	                   row_list_seek(&c->listed.objects, "t/"); /* commits sort before these */
+	bool is = s->reads_small && of_tables <= BATCH_MAX && c->listed.bytes <= SMALL_BYTES;
 
 	is |= s->share.some > 0 && (place + s->share.of - s->share.first % s->share.of) % s->share.of < s->share.some;
 	is &= s->at == NULL && (s->from == NULL || strcmp(name, s->from) >= 0);
@@ -209,7 +243,7 @@ static int compare_row(struct comparison *c, const struct manifest_row *row)
 {
 	enum repo_result r = folder_listing_check(&c->listed, row);
 	bool is_suspect = r != REPO_OK || row_list_find(&c->f->suspects, row->object, NULL) ||
-	                  (row->head.n == 0 && !faults_is_data(row->key));
+	                  (row->head.n == 0 && !faults_is_data(row->key) && !c->s->only_checksums);
 
 	if ((r == REPO_ABSENT || r == REPO_COLD) && c->f->found.n >= CONFIRMED_MAX) {
 		add_fault(c, row, r, "");
@@ -223,22 +257,42 @@ static int compare_row(struct comparison *c, const struct manifest_row *row)
 }
 
 /* The first step of the loop loads the manifest, which must precede the listing. */
-int faults_find(struct archive *a, const char *prefix, struct faults_search *s, struct faults *f)
+static int compare_rows(struct comparison *c, const char *prefix)
 {
-	struct comparison c = { .a = a, .s = s, .f = f, .lock = PTHREAD_MUTEX_INITIALIZER };
-	struct rows r = rows_begin(a, "%s", prefix);
+	struct rows r = rows_begin(c->a, "%s", prefix);
 	bool more = rows_next(&r);
 
 	if (more)
-		r.code = folder_listing_read(a, prefix, &c.listed);
-	repo_reload_keys(a->repo);
+		r.code = folder_listing_read(c->a, prefix, &c->listed);
+	repo_reload_keys(c->a->repo);
 	for (; more && r.code == 0; more = rows_next(&r))
-		r.code = r.row.object != NULL ? compare_row(&c, &r.row) : 0;
-	if (r.code == 0)
-		r.code = read_batch(&c);
+		r.code = r.row.object != NULL ? compare_row(c, &r.row) : 0;
+	return rows_end(&r);
+}
+
+/* Without a key the manifest cannot be read, so the listing takes the place of its rows. */
+static int compare_listed(struct comparison *c, const char *prefix)
+{
+	int code = folder_listing_read(c->a, prefix, &c->listed);
+
+	for (size_t i = 0; i < c->listed.objects.n && code == 0; i++) {
+		struct manifest_row object = row_list_at(&c->listed.objects, i);
+
+		code = compare_row(c, &object);
+	}
+	return code;
+}
+
+int faults_find(struct archive *a, const char *prefix, struct faults_search *s, struct faults *f)
+{
+	struct comparison c = { .a = a, .s = s, .f = f, .lock = PTHREAD_MUTEX_INITIALIZER };
+	int code = s->only_checksums ? compare_listed(&c, prefix) : compare_rows(&c, prefix);
+
+	if (code == 0)
+		code = read_batch(&c);
 	row_list_fini(&c.batch);
 	folder_listing_fini(&c.listed);
-	return rows_end(&r);
+	return code;
 }
 
 /* --- afterwards --------------------------------------------------------------------------------------------------- */
@@ -272,7 +326,7 @@ int faults_store_learned(struct archive *a, void *faults)
 	struct folder_info info;
 	int code = folder_info(a, &info);
 
-	for (size_t i = 0; i < learned->n && code == 0 && !info.is_legacy; i++) {
+	for (size_t i = 0; i < MIN(learned->n, LEARNED_MAX) && code == 0 && !info.is_legacy; i++) {
 		struct manifest_row row = row_list_at(learned, i);
 		bool has;
 

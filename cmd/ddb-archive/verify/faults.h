@@ -22,6 +22,7 @@ struct faults_search {
 	/* Set by the caller, who zeroes the rest. */
 	struct cron *cron;         /* ends the reading early; may be NULL */
 	struct faults_share share; /* of the objects to read */
+	bool only_checksums;       /* read all listed objects instead of those of the rows, and decrypt none */
 	bool reads_small;          /* read all objects of a small archive, whatever the share */
 	const char *from;          /* of the share, skip the objects with lower names; NULL: none */
 
@@ -39,12 +40,13 @@ struct faults {
 	 */
 	struct row_list found;
 	struct row_list learned; /* rows from format 1, with the heads, checksums and keys that reading has shown */
+	struct row_list counted; /* the parts of snapshots that were read; `sum` is the number of their items */
 };
 
 /* Functions that return int return 0, or an exit code after logging why. */
 
 void faults_fini(struct faults *f);
-/* Check the objects of the rows with this prefix in the folder a->id. */
+/* Check the objects of the rows with this prefix in the folder a->id.  only_checksums needs no manifest. */
 int faults_find(struct archive *a, const char *prefix, struct faults_search *s, struct faults *f);
 /* Move to the newest manifest, and forget the faults of objects that prune has removed from it meanwhile. */
 int faults_confirm(struct archive *a, struct faults *f);

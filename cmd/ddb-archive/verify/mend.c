@@ -8,12 +8,12 @@
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "format/backup.h"
+#include "format/findings.h"
 #include "format/inventory.h"
 #include "pitr/pitr.h"
 #include "push/push.h"
 #include "push/push_access.h"
 #include "run/control_plane.h"
-#include "verify/findings.h"
 #include "verify/verify.h"
 
 static bool awaits_snapshot(const struct coverage *c)

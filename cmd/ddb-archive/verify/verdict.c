@@ -8,13 +8,13 @@
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "data/attr.h"
-#include "folder/folder.h"
 #include "folder/tables.h"
 #include "format/backup.h"
+#include "format/findings.h"
 #include "format/object.h"
 #include "format/predecessor.h"
-#include "legacy/legacy_tables.h"
 #include "verify/loss.h"
+#include "verify/oddities.h"
 
 #define LINES_MAX 100     /* in the log, for one table */
 #define HIDDEN_MAX 20000  /* names that fit in a row */
@@ -22,29 +22,33 @@
 #define NAME_BYTES_MAX 48 /* of each */
 #define SMALL_OBJECTS 256 /* all heads of a table with no more objects are read in any case */
 
-struct judging {
-	const struct verdict_folder *f;
-	struct verdict *v;
-	struct finding old;
-	struct loss loss;
-	struct buf cause, backups; /* the first cause, and the names of the first lost backups */
-	bool logs;
+struct named_backups {
+	uint64_t n;
+	struct buf names; /* of the first few */
 };
 
-void verdict_fini(struct verdict *v)
-{
-	findings_fini(&v->finding);
-	records_fini(&v->backups);
-}
+struct judging {
+	struct archive *a; /* as given to verdict_judge */
+	struct verdict *v;
+	struct finding old, now;
+	struct loss loss;
+	struct buf cause;                    /* the first one */
+	struct named_backups lost, regained; /* the latter were lost before */
+	uint64_t lines;
+	bool is_new; /* a time or a backup is lost that was not before */
+};
 
-static void add_line(struct judging *j, struct bytes text)
+static void add_line(void *arg, struct bytes text)
 {
-	const char *name = j->v->finding.name;
+	struct judging *j = arg;
+	const char *name = j->now.name;
 
-	if (++j->v->lines <= LINES_MAX && j->logs)
+	if (j->v->is_brief)
+		return;
+	if (++j->lines <= LINES_MAX && j->v->logs)
 		log_err("verify: %s%s%s%.*s", name != NULL ? "table " : "", name != NULL ? name : "",
 		        name != NULL ? ": " : "", BYTES_ARG(text));
-	else if (j->v->lines == LINES_MAX + 1 && j->logs)
+	else if (j->lines == LINES_MAX + 1 && j->v->logs)
 		log_err("verify: further findings of this table are not shown");
 }
 
@@ -53,24 +57,23 @@ static void add_line(struct judging *j, struct bytes text)
 /* An object that belongs to no table is needed as long as it has a row. */
 static void judge_other(struct judging *j, const struct manifest_row *fault)
 {
-	bool is_access = bytes_starts(bytes_str(fault->key), BYTES_LIT("access/"));
 	struct buf text = { 0 };
 
 	buf_bytes(&text, object_bytes(fault->head, "Why"));
-	if (is_access)
+	if (bytes_starts(bytes_str(fault->key), BYTES_LIT("access/")))
 		buf_str(&text,
 		        ", so the users, roles and keys cannot be recovered; `ddb-archive mend` writes it again");
 	add_line(j, buf_view(&text));
-	if (!j->f->is_inherited && j->v->finding.text.n == 0)
-		buf_set(&j->v->finding.text, buf_view(&text));
-	j->v->is_new = j->v->finding.text.n > 0 && j->v->finding.objects > j->old.objects;
+	if (!j->v->is_inherited && j->now.text.n == 0)
+		buf_set(&j->now.text, buf_view(&text));
+	j->is_new = j->now.text.n > 0 && j->now.objects > j->old.objects;
 	buf_fini(&text);
 }
 
 static void count_faults(struct judging *j)
 {
-	const struct row_list *found = &j->f->faults.found;
-	struct finding *now = &j->v->finding;
+	const struct row_list *found = &j->v->faults->found;
+	struct finding *now = &j->now;
 	char *prefix = now->table != FINDINGS_OTHER ? mem_fmt("t/%016" PRIx64 "/", now->table) : mem_str("");
 
 	for (size_t i = row_list_seek(found, prefix); i < found->n; i++) {
@@ -90,171 +93,87 @@ static void count_faults(struct judging *j)
 	free(prefix);
 }
 
-/* In format 1 a part that is missing has no row.  A restore may do without that snapshot, so it need not be a loss. */
-static void find_incomplete_snapshots(struct judging *j, const struct inventory_group *g)
-{
-	for (const struct inventory_snapshot *s = g->snapshot; s < g->snapshot + g->snapshots; s++)
-		if (s->end.head.n > 0 && !s->is_complete) {
-			char *text = mem_fmt("partition %" PRIu64 ": the snapshot at slot %" PRIu64
-			                     " has %zu parts with %" PRIu64 " bytes instead of %" PRIu64
-			                     " with %" PRIu64,
-			                     g->group, s->slot, s->parts, s->bytes, attr_number(s->end.head, "Parts"),
-			                     attr_number(s->end.head, "Bytes"));
+/* --- backups ------------------------------------------------------------------------------------------------------ */
 
-			add_line(j, bytes_str(text));
-			free(text);
-		}
+static void name_backup(struct named_backups *l, const struct record *backup)
+{
+	struct bytes name = object_bytes(backup->item, "BackupName");
+
+	if (++l->n <= NAMED_BACKUPS)
+		buf_fmt(&l->names, "%s%.*s (%s)", l->n > 1 ? ", " : "", (int)MIN(name.n, NAME_BYTES_MAX),
+		        (const char *)name.p, backup->id);
+	else if (l->n == NAMED_BACKUPS + 1)
+		buf_str(&l->names, ", ...");
 }
 
-/* No row stands for a marker of format 1.  Its name says what a restore needs, so its damage is no loss either. */
-static int find_damaged_markers(struct judging *j, struct archive *a, uint64_t table)
+static void describe_backups(struct buf *text, const struct named_backups *l, const char *state)
 {
-	struct row_list damaged = { .n = 0 };
-	struct folder_info info;
-	enum repo_result r;
-	int code = folder_info(a, &info);
-
-	if (code == 0 && info.is_legacy && (r = legacy_tables_find_damage(a, table, &damaged)) != REPO_OK)
-		code = archive_failed(a, a->id, r);
-	for (size_t k = 0; k < damaged.n; k++) {
-		char *text = mem_fmt("%s/%s is damaged", a->id, row_list_at(&damaged, k).key);
-
-		add_line(j, bytes_str(text));
-		free(text);
-	}
-	row_list_fini(&damaged);
-	return code;
+	buf_fmt(text, " %" PRIu64 " backup%s %s: %.*s", l->n, l->n == 1 ? " is" : "s are", state, BYTES_ARG(l->names));
 }
 
-/* --- backups and times -------------------------------------------------------------------------------------------- */
-
+/* The own folder has the marks of all backups that the cluster lists.  One that it has taken over gets them, too. */
 static int judge_backup(struct judging *j, const struct record *backup)
 {
 	uint64_t time = attr_number(backup->item, "Time");
 	bool was_lost = backup_why_lost(backup->item).n > 0, is_lost;
-	struct bytes name = object_bytes(backup->item, "BackupName");
-	struct record result = *backup;
 	int code = loss_at(&j->loss, time, MAX(time, attr_number(backup->item, "Finished")), &is_lost);
 
 	if (code != 0 || (!is_lost && !was_lost))
 		return code;
-	result.why = is_lost ? j->loss.why : NULL;
-	records_add(&j->v->backups, &result);
-	j->v->is_new |= is_lost && !was_lost;
+	name_backup(is_lost ? &j->lost : &j->regained, backup);
+	j->is_new |= !was_lost;
 	if (is_lost && j->cause.n == 0)
 		buf_str(&j->cause, j->loss.why);
-	if (is_lost && j->v->finding.backups++ < NAMED_BACKUPS)
-		buf_fmt(&j->backups, "%s%.*s (%s)", j->backups.n > 0 ? ", " : "", (int)MIN(name.n, NAME_BYTES_MAX),
-		        (const char *)name.p, backup->id);
-	return 0;
+	if (!j->v->stores)
+		return 0;
+	return is_lost ? backup_mark_lost(j->a, j->v->folder, backup->id, j->loss.why)
+	               : backup_unmark_lost(j->a, backup->id);
 }
 
-/* prune may have deleted the object that was the cause, so a known range keeps its first one. */
+/* --- times -------------------------------------------------------------------------------------------------------- */
+
+static const struct coverage_range *find_damage_around(const struct coverage *c, const struct coverage_range *r)
+{
+	for (const struct coverage_range *o = c->range; o < c->range + c->ranges; o++)
+		if (o->kind == COVERAGE_DAMAGE && o->group == r->group && o->from <= r->from && r->to <= o->to)
+			return o;
+	return NULL;
+}
+
+/*
+ * prune may have deleted the object that was the cause, so a known range keeps its first one.  What a predecessor has
+ * found by itself is known, too.
+ */
 static void compare_ranges(struct judging *j)
 {
-	struct coverage *times = &j->v->finding.times;
+	struct coverage *times = &j->now.times;
 
 	for (struct coverage_range *r = times->range; r < times->range + times->ranges; r++) {
-		const struct coverage_range *known = NULL;
+		const struct coverage_range *known = find_damage_around(&j->old.times, r);
 
-		for (const struct coverage_range *o = j->old.times.range; o < j->old.times.range + j->old.times.ranges;
-		     o++)
-			if (o->group == r->group && o->from <= r->from && r->to <= o->to)
-				known = o;
+		if (known == NULL && predecessor_is_view(j->loss.a))
+			known = find_damage_around(&j->loss.i->coverage, r);
 		if (known != NULL)
 			memcpy(r->why, known->why, sizeof r->why);
-		j->v->is_new |= known == NULL;
+		j->is_new |= known == NULL;
 		if (j->cause.n == 0)
 			buf_str(&j->cause, r->why);
 	}
 }
 
-static void describe_times(struct buf *text, const struct coverage *times)
+static void describe_times(struct buf *text, const struct coverage *times, bool is_own)
 {
 	const struct coverage_range *r = times->range;
 
 	buf_fmt(text, ", partition %" PRIu64 ": the times from ", r->group);
 	timestamp_print_seconds(text, r->from);
-	buf_str(text, r->to == COVERAGE_OPEN ? " up to the next snapshot" : " to ");
+	buf_str(text, r->to != COVERAGE_OPEN ? " to " : is_own ? " up to the next snapshot" : " on");
 	if (r->to != COVERAGE_OPEN)
 		timestamp_print_seconds(text, r->to);
 	buf_str(text, " are lost");
 	if (times->ranges > 1)
 		buf_fmt(text, " (1 of %zu such periods)", times->ranges);
 }
-
-static void describe(struct judging *j, bool is_own)
-{
-	struct finding *f = &j->v->finding;
-
-	if (f->times.ranges == 0 && f->backups == 0)
-		return;
-	buf_fmt(&f->text, "table %s%s%s", f->name, is_own ? "" : " of the predecessor ", is_own ? "" : j->f->id);
-	if (f->times.ranges > 0)
-		describe_times(&f->text, &f->times);
-	if (f->backups > 0)
-		buf_fmt(&f->text, "%s %" PRIu64 " backup%s lost: %.*s%s", f->times.ranges > 0 ? ", and" : ":",
-		        f->backups, f->backups == 1 ? " is" : "s are", BYTES_ARG(j->backups),
-		        f->backups > NAMED_BACKUPS ? ", ..." : "");
-	buf_fmt(&f->text, ", because %.*s", BYTES_ARG(j->cause));
-}
-
-static int judge_table(struct judging *j, const struct inventory *i)
-{
-	const struct records *backups = &j->f->backups;
-	struct finding *now = &j->v->finding;
-	int code = j->f->is_inherited ? 0 : loss_of_times(&j->loss, &now->times);
-
-	for (size_t g = 0; g < i->groups; g++)
-		find_incomplete_snapshots(j, &i->group[g]);
-	if (code == 0 && j->logs)
-		code = find_damaged_markers(j, j->loss.a, i->table);
-	compare_ranges(j);
-	for (const struct record *b = backups->v; b < backups->v + backups->n && code == 0; b++)
-		if (attr_number(b->item, "Table") == i->table && attr_number(b->item, "Time") > 0)
-			code = judge_backup(j, b);
-	describe(j, strcmp(j->f->id, j->loss.a->timeline) == 0);
-	/* Without point-in-time recovery, deleting the lost backups accepts the loss. */
-	j->old.acknowledged |= !i->coverage.followed && j->old.backups > 0 && now->backups == 0;
-	j->v->missing_key = j->loss.missing_key;
-	j->v->is_due = j->v->backups.n > 0;
-	for (size_t k = 0; k < i->coverage.ranges; k++)
-		j->v->is_due |= i->coverage.range[k].kind == COVERAGE_DAMAGE;
-	return code;
-}
-
-int verdict_make(struct archive *a, const struct verdict_folder *f, uint64_t table, bool logs, struct verdict *out)
-{
-	struct archive own = predecessor_view(a, a->timeline), of = predecessor_view(a, f->id);
-	struct inventory i = { .table = table };
-	struct judging j = { f, out, .loss = { &of, &i, &f->faults }, .logs = logs };
-	struct finding *now = &out->finding;
-	int code = findings_get(&own, f->id, table, &j.old);
-
-	*out = (struct verdict){ .finding.table = table };
-	if (code == 0 && table != FINDINGS_OTHER && (code = inventory_read(&of, table, &i)) == 0)
-		now->name = mem_str(i.name);
-	j.loss.is_thorough = f->is_thorough || i.objects <= SMALL_OBJECTS || j.old.text.n > 0;
-	count_faults(&j);
-	if (code == 0 && loss_is_decidable(&j.loss)) {
-		code = table != FINDINGS_OTHER ? judge_table(&j, &i) : 0;
-		out->is_due |= now->objects + now->text.n + j.old.objects + j.old.text.n > 0;
-	}
-	out->forgets = now->objects < j.old.objects;
-	now->acknowledged = now->text.n == 0 || (j.old.acknowledged && !out->is_new);
-	if (table != FINDINGS_OTHER && now->text.n > 0 && (now->objects > 0 || !now->acknowledged)) {
-		out->lines++;
-		if (logs)
-			log_err("verify: %.*s", BYTES_ARG(now->text));
-	}
-	inventory_fini(&i);
-	findings_fini(&j.old);
-	buf_fini(&j.cause);
-	buf_fini(&j.backups);
-	return code;
-}
-
-/* --- storing ------------------------------------------------------------------------------------------------------ */
 
 /*
  * Earlier versions have recorded damage as a gap and a range of damage.  Nothing judges such times, so that range
@@ -278,16 +197,111 @@ static int store_ranges(struct archive *a, const struct finding *f)
 	return code;
 }
 
-/*
- * The own folder has the marks of all backups that the cluster lists.  A folder that it has taken over gets them, too.
- */
-int verdict_store(struct archive *a, const struct verdict_folder *f, const struct verdict *v)
-{
-	int code = v->is_due && !predecessor_is_view(a) ? findings_put(a, f->id, &v->finding) : 0;
+/* --- a table ------------------------------------------------------------------------------------------------------ */
 
-	if (code == 0 && v->is_due && strcmp(a->id, f->id) == 0 && v->finding.table != FINDINGS_OTHER)
-		code = store_ranges(a, &v->finding);
-	for (const struct record *b = v->backups.v; b < v->backups.v + v->backups.n && code == 0; b++)
-		code = b->why != NULL ? backup_mark_lost(a, f->id, b->id, b->why) : backup_unmark_lost(a, b->id);
+/* An inherited folder may have marks of its own, which stay.  Only a change of the finding shows that one has gone. */
+static void describe(struct judging *j)
+{
+	bool is_own = !predecessor_is_view(j->loss.a);
+	struct finding *f = &j->now;
+	char *table = mem_fmt("table %s%s%s", f->name, is_own ? "" : " of the predecessor ",
+	                      is_own ? "" : j->v->folder);
+
+	if (f->times.ranges > 0 || f->backups > 0) {
+		buf_str(&f->text, table);
+		if (f->times.ranges > 0)
+			describe_times(&f->text, &f->times, is_own);
+		if (f->backups > 0) {
+			buf_str(&f->text, f->times.ranges > 0 ? ", and" : ":");
+			describe_backups(&f->text, &j->lost, "lost");
+		}
+		buf_fmt(&f->text, ", because %.*s", BYTES_ARG(j->cause));
+	}
+	if (j->regained.n > 0 && (!j->v->is_inherited || f->backups < j->old.backups)) {
+		buf_fmt(&j->v->events, "%s:", table);
+		describe_backups(&j->v->events, &j->regained, "restorable again");
+		buf_u8(&j->v->events, 0);
+	}
+	free(table);
+}
+
+static int judge_table(struct judging *j, struct inventory *i)
+{
+	const struct records *backups = &j->v->backups;
+	int code;
+
+	if (j->v->end != COVERAGE_OPEN)
+		coverage_exclude(&i->coverage,
+		                 &(struct coverage_range){ COVERAGE_GAP, j->v->end, .to = COVERAGE_OPEN });
+	code = loss_of_times(&j->loss, &j->now.times);
+	if (code == 0 && j->v->logs)
+		code = oddities_find(j->loss.a, i, j->v->faults, add_line, j);
+	compare_ranges(j);
+	for (const struct record *b = backups->v; b < backups->v + backups->n && code == 0; b++)
+		if (attr_number(b->item, "Table") == i->table && attr_number(b->item, "Time") > 0)
+			code = judge_backup(j, b);
+	j->now.backups = j->lost.n;
+	describe(j);
+	/* Without point-in-time recovery, deleting the lost backups accepts the loss. */
+	j->old.acknowledged |= !i->coverage.followed && j->old.backups > 0 && j->now.backups == 0;
+	if (code == 0 && j->v->stores && strcmp(j->a->id, j->v->folder) == 0)
+		code = store_ranges(j->a, &j->now);
+	return code;
+}
+
+static bool has_damage_range(const struct coverage *c)
+{
+	for (size_t k = 0; k < c->ranges; k++)
+		if (c->range[k].kind == COVERAGE_DAMAGE)
+			return true;
+	return false;
+}
+
+/* The text about an object of no table has had its line. */
+static void report(struct judging *j)
+{
+	const struct finding *now = &j->now;
+	struct verdict *v = j->v;
+
+	if (now->table != FINDINGS_OTHER && now->text.n > 0 && (j->lines > 0 || !now->acknowledged)) {
+		j->lines++;
+		if (v->logs)
+			log_err("verify: %.*s", BYTES_ARG(now->text));
+	}
+	if (j->is_new) {
+		buf_fmt(&v->events, "the archive is damaged: %.*s", BYTES_ARG(now->text));
+		buf_u8(&v->events, 0);
+	}
+	v->has_new_loss |= j->is_new;
+	v->lines += j->lines;
+	v->lost_backups += now->backups;
+	v->missing_key = MAX(v->missing_key, j->loss.missing_key);
+}
+
+int verdict_judge(struct archive *a, struct verdict *v, uint64_t table, bool *is_due)
+{
+	struct archive own = predecessor_view(a, a->timeline), of = predecessor_view(a, v->folder);
+	struct inventory i = { .table = table };
+	struct judging j = { a, v, .now.table = table, .loss = { &of, &i, v->faults } };
+	int code = findings_get(&own, v->folder, table, &j.old);
+
+	if (code == 0 && table != FINDINGS_OTHER && (code = inventory_read(&of, table, &i)) == 0)
+		j.now.name = mem_str(i.name);
+	j.loss.is_thorough = v->is_thorough || i.objects <= SMALL_OBJECTS || j.old.text.n > 0;
+	count_faults(&j);
+	*is_due = code == 0 && loss_is_decidable(&j.loss);
+	if (*is_due && table != FINDINGS_OTHER)
+		code = judge_table(&j, &i);
+	*is_due &= j.now.objects + j.now.text.n + j.old.stored.n + j.regained.n > 0 || has_damage_range(&i.coverage);
+	j.now.acknowledged = j.now.text.n == 0 || (j.old.acknowledged && !j.is_new);
+	report(&j);
+	if (code == 0 && *is_due && v->stores && !predecessor_is_view(a))
+		code = findings_replace(a, &j.old, &j.now);
+	inventory_fini(&i);
+	findings_fini(&j.old);
+	findings_fini(&j.now);
+	buf_fini(&j.cause);
+	buf_fini(&j.lost.names);
+	buf_fini(&j.regained.names);
 	return code;
 }

@@ -12,6 +12,7 @@
 
 #define TROUBLES_MAX (4 * CLUSTER_NODES_MAX) /* one for each host of each reported kind */
 #define SILENT "no longer reported: "
+#define SETTLED "nothing is left to do about "
 #define CAUSES 32
 
 struct autoadmin_trouble {
@@ -38,7 +39,7 @@ static const struct {
 	[TROUBLES_STREAM] = { "stream", "kind=\"stream\"", "no lost record is missed any more in the stream of " },
 	[TROUBLES_LINK] = { "link", "kind=\"link\"", "the links to other hosts work again for " },
 	[TROUBLES_SETTINGS] = { "settings", "kind=\"settings\"", "the settings are in order again for " },
-	[TROUBLES_BACKUP] = { "backup", "kind=\"backup\"", "nothing is left to do about " },
+	[TROUBLES_BACKUP] = { "backup", "kind=\"backup\"", SETTLED },
 	[TROUBLES_DAMAGE] = { "damage", "kind=\"damage\"", "no damaged items are left in " },
 	[TROUBLES_SIZE] = { "size", "kind=\"size\"", "the setting nodes is no longer refused for " },
 };
@@ -89,7 +90,7 @@ static void end_trouble(struct autoadmin *a, struct autoadmin_trouble **at)
 {
 	enum troubles_kind kind = (*at)->kind;
 
-	record_end(a, kind, kinds[kind].over, (*at)->source);
+	record_end(a, kind, ((*at)->causes & 1u << TROUBLE_LOSS) != 0 ? SETTLED : kinds[kind].over, (*at)->source);
 	forget_recalled(a, kind);
 	forget_trouble(at);
 }

@@ -5,7 +5,9 @@
 #include "t/unit/ddb-archive/folder/folder_bench.h"
 #include "cmd/ddb-archive/cmd.h"
 #include "cmd/ddb-archive/format/backup.h"
-#include "cmd/ddb-archive/verify/findings.h"
+#include "cmd/ddb-archive/pitr/history.h"
+#include "cmd/ddb-archive/format/findings.h"
+#include "cmd/ddb-archive/verify/alarms.h"
 #include "cmd/ddb-archive/verify/mend.h"
 #include "cmd/ddb-archive/verify/verify.h"
 
@@ -68,6 +70,15 @@ static uint64_t check(struct faults_share share)
 	return v.findings;
 }
 
+/* As the command verify. */
+static uint64_t check_aloud(void)
+{
+	struct verify v = { .search.share = ALL, .is_thorough = true };
+
+	CHECK_INT(verify_folder(&bench, &v), 0);
+	return v.findings;
+}
+
 /* The ranges of damage, as "3000-9500 12000- ".  Valid until the next call. */
 static const char *lost_times(void)
 {
@@ -90,9 +101,9 @@ static const char *lost_times(void)
 static const char *alarm_text(void)
 {
 	static char text[2000];
-	struct findings_sum sum;
+	struct alarms sum;
 
-	CHECK_INT(findings_sum(&bench, &sum), 0);
+	CHECK_INT(alarms_read(&bench, &sum), 0);
 	snprintf(text, sizeof text, "%s", sum.text != NULL ? sum.text : "");
 	free(sum.text);
 	return text;
@@ -340,6 +351,101 @@ TEST(the_loss_of_a_predecessors_backup_is_recorded_in_the_own_folder)
 	bench_close();
 }
 
+/* The periods that a table of the successor offers, as "500-3000 9500-18000 ".  Valid until the next call. */
+static const char *offered_times(struct archive *successor, uint64_t table)
+{
+	static char text[200];
+	struct coverage_period *v;
+	size_t n, used = 0;
+
+	text[0] = '\0';
+	CHECK_INT(history_periods(successor, table, &v, &n), 0);
+	for (size_t i = 0; i < n; i++)
+		used += (size_t)snprintf(text + used, sizeof text - used, "%" PRIu64 "-%" PRIu64 " ", v[i].from, v[i].to);
+	free(v);
+	return text;
+}
+
+TEST(the_lost_times_of_a_predecessor_are_not_offered_and_its_later_times_are_no_loss)
+{
+	static const char own[] = "ffffffffffffffffffffffffffffffff";
+	struct archive successor;
+
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	save_objects();
+	memcpy(bench.timeline, own, sizeof own);
+	successor = bench;
+	memcpy(successor.id, own, sizeof own);
+	CHECK_INT(rows_put_head(&successor, ITEM_EMPTY, "predecessor/%s-%016x-fork", bench.id, 11000), 0);
+	CHECK_INT(rows_put_head(&successor, ITEM_EMPTY, "origin/%016x-%s-%016" PRIx64, 77, bench.id, (uint64_t)TABLE), 0);
+	bench_spoil(LOG(16), true);
+	CHECK_INT(check(NONE), 0);
+	CHECK_STR(offered_times(&successor, 77), "500-11000 ");
+	bench_spoil(LOG(4), true);
+	CHECK(check(NONE) > 0);
+	CHECK_STR(offered_times(&successor, 77), "500-3000 9500-11000 ");
+	CHECK_STR(lost_times(), ""); /* the folder itself is only read */
+	restore_objects();
+	CHECK_INT(check(NONE), 0);
+	CHECK_STR(offered_times(&successor, 77), "500-11000 ");
+	bench_close();
+}
+
+/* --- objects that contradict each other --------------------------------------------------------------------------- */
+
+/* Append a segment with one entry, as push does. */
+static void append_entry(uint64_t slot, uint64_t v)
+{
+	struct buf list = { 0 };
+	struct chain c;
+
+	CHECK_INT(chain_load(&bench, TABLE, bench_group, 0, &c), 0);
+	add_entry(&list, slot, "a", v);
+	CHECK_INT(chain_append(&bench, &c, buf_view(&list)), 0);
+	buf_fini(&list);
+}
+
+TEST(a_segment_of_format_1_from_another_copy_of_the_cluster_is_found)
+{
+	bench_open_at(FORMAT_LEVEL_MANIFEST - 1);
+	begin_table();
+	append_entry(1, 1);
+	append_entry(2, 222);
+	CHECK_INT(in_folder("mv t/*/g/*7/log/*2 ../../other"), 0);
+	append_entry(2, 2);
+	append_entry(3, 3);
+	put_coverage((struct coverage){ .floor = 500, .time = 3000 });
+	CHECK_INT(check_aloud(), 0);
+	CHECK_INT(in_folder("cp -f ../../other t/*/g/*7/log/*2"), 0);
+	CHECK_INT(check_aloud(), 1);
+	bench_close();
+}
+
+TEST(a_snapshot_with_too_few_items_is_found)
+{
+	struct buf end = { 0 };
+	struct item_build b;
+
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	CHECK_INT(check_aloud(), 0);
+	CHECK_INT(rows_get(&bench, &end, BENCH_SNAPSHOT "/end", TABLE, bench_group, (uint64_t)10), 0);
+	item_build_init(&b);
+	bench_head(&b);
+	attr_copy(&b, buf_view(&end), "Slot");
+	attr_copy(&b, buf_view(&end), "Time");
+	attr_copy(&b, buf_view(&end), "Parts");
+	attr_copy(&b, buf_view(&end), "Bytes");
+	attr_put_u64(&b, "Items", 2);
+	item_build_close(&b);
+	CHECK_INT(rows_put_head(&bench, item_build_view(&b), BENCH_SNAPSHOT "/end", TABLE, bench_group, (uint64_t)10), 0);
+	CHECK_INT(check_aloud(), 1);
+	item_build_fini(&b);
+	buf_fini(&end);
+	bench_close();
+}
+
 /* --- pages -------------------------------------------------------------------------------------------------------- */
 
 static void fill_pages(void)
@@ -388,6 +494,7 @@ TEST(a_page_that_has_lost_both_copies_is_given_up_and_reported)
 	CHECK(check_afresh() > 0);
 	check_afresh();
 	CHECK(strstr(alarm_text(), "both copies of a page") != NULL);
+	CHECK(check_afresh() > 0);
 	CHECK_INT(folder_commit(&bench, acknowledge_all, &n), 0);
 	CHECK_STR(alarm_text(), "");
 	bench_close();
@@ -437,6 +544,26 @@ TEST(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
 	}
 }
 
+/* Each finds one object, so their counts do not show that the slow one knows less. */
+TEST(two_checks_that_find_different_objects_keep_both)
+{
+	struct verify v = { .search.share = NONE, .table = TABLE, .is_silent = true };
+	struct archive slow;
+
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	slow = process_begin(FORMAT_LEVEL_MANIFEST);
+	CHECK_INT(folder_refresh(&slow), 0);
+	CHECK_INT(in_folder("printf damage | dd of=$(echo t/*/g/*7/log/0000000000000004-*) bs=1 seek=40 conv=notrunc status=none"), 0);
+	CHECK(check(ALL) > 0);
+	bench_spoil(LOG(16), true);
+	CHECK_INT(verify_folder(&slow, &v), 0);
+	CHECK_INT(folder_refresh(&bench), 0);
+	CHECK_STR(lost_times(), "3000-9500 15000- ");
+	process_end(&slow);
+	bench_close();
+}
+
 TEST(a_slow_check_does_not_erase_what_a_later_one_has_found)
 {
 	struct verify v = { .search.share = NONE, .table = TABLE, .is_silent = true };
@@ -482,7 +609,9 @@ TEST(a_backup_is_read_again_if_a_check_has_found_damage_since_its_reading)
 }
 
 CHECK_MAIN(X(a_backup_is_read_again_if_a_check_has_found_damage_since_its_reading)
-           X(a_slow_check_does_not_erase_what_a_later_one_has_found)
+           X(a_slow_check_does_not_erase_what_a_later_one_has_found) X(two_checks_that_find_different_objects_keep_both)
+	X(the_lost_times_of_a_predecessor_are_not_offered_and_its_later_times_are_no_loss)
+	X(a_segment_of_format_1_from_another_copy_of_the_cluster_is_found) X(a_snapshot_with_too_few_items_is_found)
            X(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
            X(an_intact_archive_has_no_finding_and_is_not_written)
 	X(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
