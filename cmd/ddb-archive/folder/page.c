@@ -19,7 +19,10 @@
 struct page {
 	_Atomic size_t users;
 	char *name;
+	pthread_mutex_t loading; /* held by the thread that has added the page, until it has set what follows */
 	struct row_list rows;
+	_Atomic enum repo_result result;
+	char *why; /* of a failure */
 };
 
 struct page_cache {
@@ -34,6 +37,7 @@ static void release_page(struct page *p)
 		return;
 	row_list_fini(&p->rows);
 	free(p->name);
+	free(p->why);
 	free(p);
 }
 
@@ -53,34 +57,45 @@ void page_cache_free(struct page_cache *c)
 	free(c);
 }
 
-/* Both functions return a page that the caller has to release.  This one returns NULL if it is not cached. */
-static struct page *find_cached(struct page_cache *c, const char *name)
+/*
+ * Returns a page that the caller has to release.  With *is_new the caller must fill it, and unlock `loading`.  Other
+ * threads wait for that, so that a loop over many tables does not fetch their common page once for each.
+ */
+static struct page *find_or_add(struct page_cache *c, const char *name, bool *is_new)
 {
-	struct page *found = NULL;
+	struct page *p = NULL;
 
 	pthread_mutex_lock(&c->lock);
-	for (size_t i = 0; i < CACHED_PAGES && c->v[i] != NULL && found == NULL; i++)
-		if (strcmp(c->v[i]->name, name) == 0)
-			found = c->v[i];
-	if (found != NULL)
-		found->users++;
+	for (size_t i = 0; i < CACHED_PAGES && c->v[i] != NULL && p == NULL; i++)
+		if (c->v[i]->result == REPO_OK && strcmp(c->v[i]->name, name) == 0)
+			p = c->v[i];
+	*is_new = p == NULL;
+	if (*is_new) {
+		p = mem_new(sizeof *p);
+		*p = (struct page){ 1, mem_str(name), PTHREAD_MUTEX_INITIALIZER, .result = REPO_OK };
+		(void)pthread_mutex_trylock(&p->loading); /* nobody else knows the page yet */
+		release_page(c->v[c->next]);
+		c->v[c->next] = p;
+		c->next = (c->next + 1) % CACHED_PAGES;
+	}
+	p->users++;
 	pthread_mutex_unlock(&c->lock);
-	return found;
+	return p;
 }
 
 /* Takes the rows, and leaves *rows empty. */
-static struct page *add_cached(struct page_cache *c, const char *name, struct row_list *rows)
+static void add_cached(struct page_cache *c, const char *name, struct row_list *rows)
 {
-	struct page *p = mem_new(sizeof *p);
+	bool is_new;
+	struct page *p = find_or_add(c, name, &is_new);
 
-	*p = (struct page){ .users = 2, .name = mem_str(name), .rows = *rows };
-	*rows = (struct row_list){ .n = 0 };
-	pthread_mutex_lock(&c->lock);
-	release_page(c->v[c->next]);
-	c->v[c->next] = p;
-	c->next = (c->next + 1) % CACHED_PAGES;
-	pthread_mutex_unlock(&c->lock);
-	return p;
+	if (is_new) {
+		p->rows = *rows;
+		*rows = (struct row_list){ .n = 0 };
+		pthread_mutex_unlock(&p->loading);
+	}
+	row_list_fini(rows);
+	release_page(p);
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
@@ -140,26 +155,34 @@ static enum repo_result get_any_copy(const struct archive *a, const struct manif
 	return result;
 }
 
+/* Threads that have waited for a page share its failure, or they would time out one after the other. */
+static struct page *load_page(const struct page_reader *r, const struct manifest_page *page)
+{
+	bool is_new;
+	struct page *p = find_or_add(r->cache, page->name, &is_new);
+
+	if (!is_new)
+		pthread_mutex_lock(&p->loading);
+	else if ((p->result = get_any_copy(r->a, page, &p->rows)) != REPO_OK)
+		p->why = mem_str(repo_why(r->a->repo));
+	pthread_mutex_unlock(&p->loading);
+	return p;
+}
+
 int page_read(void *reader, const struct manifest_page *page, const struct row_list **rows)
 {
 	struct page_reader *r = reader;
+	enum repo_result result;
 
-	if (r->held == NULL || strcmp(r->held->name, page->name) != 0) {
+	if (r->held == NULL || r->held->result != REPO_OK || strcmp(r->held->name, page->name) != 0) {
 		release_page(r->held);
-		r->held = find_cached(r->cache, page->name);
-	}
-	if (r->held == NULL) {
-		static const struct row_list none;
-		struct row_list got;
-		enum repo_result result = get_any_copy(r->a, page, &got);
-
-		*rows = &none;
-		if (result != REPO_OK)
-			return r->skips_lost && (result == REPO_ABSENT || result == REPO_DAMAGED) ? REPO_OK : result;
-		r->held = add_cached(r->cache, page->name, &got);
+		r->held = load_page(r, page);
 	}
 	*rows = &r->held->rows;
-	return REPO_OK;
+	result = r->held->result;
+	if (result == REPO_OK || (r->skips_lost && (result == REPO_ABSENT || result == REPO_DAMAGED)))
+		return REPO_OK;
+	return repo_fail(r->a->repo, result, "%s", r->held->why);
 }
 
 void page_reader_fini(struct page_reader *r)
@@ -242,6 +265,6 @@ enum repo_result page_store_new(struct archive *a, struct page_cache *cache, str
 		return repo_fail(a->repo, all.failure, "%s", a->why);
 	for (size_t i = 0; i < m->pages; i++)
 		if (m->page[i].rows.n > 0)
-			release_page(add_cached(cache, m->page[i].name, &m->page[i].rows));
+			add_cached(cache, m->page[i].name, &m->page[i].rows);
 	return REPO_OK;
 }

@@ -1,6 +1,7 @@
 /* folder: commits of several processes and threads, and what the storage may do to them.  Covers all of folder/. */
 #include "t/unit/ddb-archive/folder/folder_bench.h"
 
+#include "base/wait.h"
 #include "cmd/ddb-archive/folder/branch.h"
 #include "cmd/ddb-archive/folder/commit.h"
 #include "cmd/ddb-archive/folder/last_commit.h"
@@ -192,6 +193,42 @@ TEST(a_page_survives_the_loss_of_one_copy_and_the_loss_of_both_costs_only_its_ro
 	CHECK_STR(keys_of(LEVEL, "many/000"), "0 1 2 3 4 5 6 7 8 9");
 	CHECK_INT(number_of(&a, "other"), 1);
 	process_end(&a);
+	bench_close();
+}
+
+static _Atomic unsigned page_gets;
+
+static enum repo_result get_slowly(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
+{
+	if (strstr(name, "/page/") != NULL) {
+		page_gets++;
+		wait_sleep_ms(100); /* as a distant bucket */
+	}
+	return repo_dir.get(r, name, from, n, out);
+}
+
+static int get_early_row(struct archive *own, size_t i, void *arg)
+{
+	(void)arg;
+	return rows_get(own, NULL, "many/%04zu", i + 1);
+}
+
+TEST(threads_that_need_the_same_page_share_one_request)
+{
+	struct repo_kind slow = repo_dir;
+	struct archive a;
+
+	bench_open();
+	a = process_begin(LEVEL);
+	CHECK_INT(folder_commit(&a, put_many, NULL), 0);
+	process_end(&a);
+	slow.get = get_slowly;
+	bench.repo->kind = &slow;
+	a = process_begin(LEVEL);
+	CHECK_INT(workers_run(&a, 8, 8, get_early_row, NULL), 0);
+	CHECK_INT(page_gets, 1);
+	process_end(&a);
+	bench.repo->kind = &repo_dir;
 	bench_close();
 }
 
@@ -437,6 +474,7 @@ CHECK_MAIN(X(without_the_first_key_another_timeline_reads_the_last_plain_commit_
            X(threads_share_commits_and_an_edit_that_fails_leaves_nothing)
            X(foreign_files_and_missing_old_commits_change_nothing_and_a_damaged_commit_costs_only_itself)
            X(a_page_survives_the_loss_of_one_copy_and_the_loss_of_both_costs_only_its_rows)
+           X(threads_that_need_the_same_page_share_one_request)
            X(a_reader_whose_pages_were_pruned_goes_on_in_the_newest_manifest)
            X(an_upload_counts_only_once_it_is_entered_and_not_after_prune_may_have_deleted_it)
            X(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
