@@ -37,7 +37,7 @@ static int take_log(struct segment_log log, const struct inventory_group *g, uin
 
 static int enter_chain(struct archive *a, void *chain)
 {
-	int code = chain_check(a, chain);
+	int code = chain_check(a, chain, false);
 
 	return code == 0 ? chain_enter(a, chain) : code;
 }

@@ -308,6 +308,7 @@ static int load_end(struct archive *a, const struct chain *c, struct chain *now)
 	uint64_t first;
 
 	r.code = load_beginning(a, c->table, c->group, c->first, now);
+	rows_omit_before(&r, "%016" PRIx64, now->next);
 	while (rows_previous(&r) && archive_number(r.row.key, &first)) {
 		if (r.row.head.n == 0 && first == c->stored.last_row && now->snapshot == c->stored.snapshot) {
 			now->next = c->stored.next;
@@ -338,14 +339,14 @@ static bool continues(const struct chain *c, const struct chain *now)
 	return now->whole == c->whole || (now->whole == c->stored.whole && now->next == c->stored.next);
 }
 
-int chain_check(struct archive *a, struct chain *c)
+int chain_check(struct archive *a, struct chain *c, bool changes_periods)
 {
 	struct folder_info folder;
 	struct chain now;
 	int code = folder_info(a, &folder);
 
 	c->found = UINT64_MAX;
-	if (code != 0 || (folder.is_legacy && c->snapshot == c->stored.snapshot)) /* there the segments count already */
+	if (code != 0 || (folder.is_legacy && !changes_periods && c->snapshot == c->stored.snapshot))
 		return code;
 	for (size_t i = 0; i < c->staged.n; i++) {
 		const char *object = row_list_at(&c->staged, i).object;

@@ -98,8 +98,12 @@ void chain_add_snapshot(struct chain *c, const struct row_list *parts, struct by
 /* What is staged next may show a part of the transactions with commit timestamps from `first` to `last`. */
 void chain_add_intent(struct chain *c, uint64_t first, uint64_t last);
 
-/* For an edit.  CHAIN_OUTDATED: the staged rows do not continue this manifest, or it lacks what c has stored. */
-int chain_check(struct archive *a, struct chain *c);
+/*
+ * For an edit.  CHAIN_OUTDATED: the staged rows do not continue this manifest, or it lacks what c has stored.
+ * In format 1 the segments count already, and a check takes listings.  So there it is made only for a snapshot,
+ * or if the edit begins or ends a period of the table.
+ */
+int chain_check(struct archive *a, struct chain *c, bool changes_periods);
 int chain_enter(struct archive *a, const struct chain *c);
 void chain_settle(struct chain *c);
 

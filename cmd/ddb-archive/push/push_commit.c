@@ -164,7 +164,7 @@ static int check_table(struct archive *a, struct push *p, const struct coverage 
 	if (!begins && !push_has_staged(p) && row->slots == push_slots(p) && push_commit_losses(row) == p->losses)
 		return 0;
 	for (struct chain *c = p->chain; c < p->chain + p->location.parts && code == 0; c++)
-		code = begins && c->snapshot == 0 ? CHAIN_OUTDATED : chain_check(a, c);
+		code = begins && c->snapshot == 0 ? CHAIN_OUTDATED : chain_check(a, c, begins);
 	return code;
 }
 
@@ -305,7 +305,7 @@ static int edit_part(struct archive *a, void *arg)
 	if (code == 0 && c->o->c->stored.next == 0 && p->floor == 0 && row.floor > 0)
 		code = CHAIN_OUTDATED;
 	if (code == 0)
-		code = chain_check(a, c->o->c);
+		code = chain_check(a, c->o->c, c->has_gap);
 	if (code == 0 && enters_definition(p, false))
 		code = enter_definition(a, &p->location);
 	if (code == 0)

@@ -207,19 +207,24 @@ static void report_gap(const struct push_part *o, uint64_t from)
 	buf_fini(&text);
 }
 
-/* In format 1 the segment counts at once, and nobody meets the gap again.  So there the times are excluded first. */
+/*
+ * In format 1 the segment counts at once, and nobody meets the gap again.  So there the times are excluded first, and
+ * once more if a process that has not seen the segment has ended that range.
+ */
 static int commit_gap(const struct push_part *o, uint64_t slot, uint64_t after)
 {
 	struct folder_info folder;
-	uint64_t news = 0, next = o->c->next;
+	uint64_t news = 0, next = o->c->next, limit = MAX(after, o->c->time);
 	int code = folder_info(o->a, &folder);
 
 	if (code == 0 && folder.is_legacy)
-		code = push_commit_gap(o, after, &news);
+		code = push_commit_gap(o, limit, &news);
 	if (code == 0)
 		code = chain_add_gap(o->a, o->c, slot, after);
+	if (code == 0 && folder.is_legacy)
+		code = folder_refresh(o->a);
 	if (code == 0)
-		code = push_commit_gap(o, after, &news);
+		code = push_commit_gap(o, limit, &news);
 	if (code != 0)
 		return code;
 	log_warn("partition %" PRIu64 ": no log has the slots from %" PRIu64 " to %" PRIu64

@@ -93,7 +93,7 @@ static inline struct chain chain_of_bench(void)
 
 static inline int enter_chain_of_bench(struct archive *a, void *c)
 {
-	int code = chain_check(a, c);
+	int code = chain_check(a, c, false);
 
 	return code == 0 ? chain_enter(a, c) : code;
 }
