@@ -16,16 +16,21 @@
 
 /*
  * A prune of an earlier version judges a segment by its first slot.  It would delete one that begins before the oldest
- * snapshot and reaches beyond it, so the snapshot before that segment has to stay.
+ * snapshot and reaches beyond it.  So the snapshot before that segment has to stay, and so have the segments that begin
+ * within it, because there may be no such snapshot.
+ * It also counts the first segment after a backup as kept.  If that were gone, it would record a range with a hole.
  */
 static void keep_for_earlier_version(struct restore_plan_step *s)
 {
 	const struct inventory_group *g = s->g;
+	uint64_t next = s->end > s->begin && s->end < g->segments ? g->segment[s->end - 1].last + 1 : 0;
 
 	for (size_t k = g->snapshots; k > 0 && s->begin < g->segments && g->segment[s->begin].first < s->slot; k--)
 		s->slot = MIN(s->slot, g->snapshot[k - 1].slot);
 	while (s->begin > 0 && g->segment[s->begin - 1].first >= s->slot)
 		s->begin--;
+	while (s->end < g->segments && g->segment[s->end].first <= next)
+		s->end++;
 }
 
 /* Many backups may begin with the same snapshot. */

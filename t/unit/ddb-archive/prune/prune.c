@@ -73,7 +73,7 @@ TEST(a_backup_keeps_what_it_reads_from_its_request_until_its_deletion)
 		CHECK_STR(layout(), "@1 @5 @11 1-2 3-4 5-6 7-8 9-10 11-12");
 		enter_backup("done", "Time", 7500);
 		CHECK_INT(prune_with("--quiet"), 0);
-		CHECK_STR(layout(), "@5 @11 5-6 7-8 11-12");
+		CHECK_STR(layout(), level == 10 ? "@5 @11 5-6 7-8 9-10 11-12" : "@5 @11 5-6 7-8 11-12");
 		CHECK(reaches(8) && floor_of_table() == 10500);
 		CHECK_INT(prune_with("--delete-backup=00000000000002-0123abcd"), DDB_EXIT_NEGATIVE);
 		CHECK_INT(prune_with("--delete-backup=arn:aws:dynamodb:here:0:table/t/backup/" ID), 0);
@@ -93,6 +93,21 @@ TEST(a_segment_that_reaches_beyond_the_oldest_snapshot_stays)
 		CHECK(reaches(20));
 		bench_close();
 	}
+}
+
+/* A stalled writer has stored the slots 3 to 8 after a prune.  That of an earlier version will delete them again. */
+TEST(in_format_1_a_segment_that_begins_before_a_backups_snapshot_replaces_no_other)
+{
+	begin_level(10);
+	enter_segment(WRITES, 3, 8);
+	enter_snapshot(5);
+	enter_segments(WRITES, 5, 14);
+	enter_snapshot(13);
+	enter_backup("asked", "Created", 1);
+	enter_backup("done", "Time", 7500);
+	CHECK_INT(prune_with("--quiet"), 0);
+	CHECK_STR(layout(), "@5 @13 3-8 5-6 7-8 9-10 13-14");
+	bench_close();
 }
 
 TEST(nothing_is_given_up_for_a_snapshot_that_is_damaged_or_incomplete)
@@ -124,7 +139,7 @@ TEST(of_a_dropped_table_only_the_backups_stay)
 		covered.dropped = covered.time;
 		CHECK_INT(folder_commit(&bench, cover_table, NULL), 0);
 		CHECK_INT(prune_with("--quiet"), 0);
-		CHECK_STR(layout(), "@1 1-2");
+		CHECK_STR(layout(), level == 10 ? "@1 1-2 3-4" : "@1 1-2");
 		CHECK_INT(floor_of_table(), 0);
 		CHECK_INT(folder_commit(&bench, delete_backup, NULL), 0);
 		CHECK_INT(bench_run(cmd_prune, "--keep-within=36500d", "--quiet", &out), 0); /* it stays expired */
@@ -139,5 +154,6 @@ CHECK_MAIN(X(the_period_begins_with_the_last_snapshot_before_the_limit)
 	X(a_snapshot_after_the_restorable_time_replaces_nothing)
 	X(a_backup_keeps_what_it_reads_from_its_request_until_its_deletion)
 	X(a_segment_that_reaches_beyond_the_oldest_snapshot_stays)
+	X(in_format_1_a_segment_that_begins_before_a_backups_snapshot_replaces_no_other)
 	X(nothing_is_given_up_for_a_snapshot_that_is_damaged_or_incomplete)
 	X(of_a_dropped_table_only_the_backups_stay))
