@@ -9,6 +9,7 @@
 #include "manifest/heartbeat.h"
 
 #define LEGACY_HEARTBEAT_CONVERTED UINT64_MAX /* the serial number that says that the folder has got a manifest */
+#define LEGACY_HEARTBEAT_MARK "owner/ffffffffffffffff" /* the name of that heartbeat */
 
 /* If it is damaged or has an unknown key, only its serial number is set.  The result is then REPO_OK or REPO_NO_KEY. */
 enum repo_result legacy_heartbeat_newest(struct archive *a, struct heartbeat *out);

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "format/object.h"
+#include "legacy/legacy_heartbeat.h"
 #include "repo/encrypt.h"
 
 static enum repo_result overwrite_object(struct repo *repo, const char *name)
@@ -49,5 +50,5 @@ int legacy_rewrite_marks(struct archive *a)
 {
 	int code = legacy_rewrite_object(a, ARCHIVE_FENCE, false);
 
-	return code == 0 ? legacy_rewrite_object(a, "owner/ffffffffffffffff", false) : code;
+	return code == 0 ? legacy_rewrite_object(a, LEGACY_HEARTBEAT_MARK, false) : code;
 }

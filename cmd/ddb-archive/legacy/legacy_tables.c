@@ -123,11 +123,7 @@ static enum repo_result survey_all(struct archive *a, struct row_list *markers)
 
 static size_t count_markers(const struct row_list *markers, const char *dir)
 {
-	char *end = mem_fmt("%s\x7f", dir);
-	size_t n = row_list_seek(markers, end) - row_list_seek(markers, dir);
-
-	free(end);
-	return n;
+	return row_list_seek_past(markers, dir) - row_list_seek(markers, dir);
 }
 
 static enum repo_result list_markers(struct archive *a, struct legacy_heads *heads, uint64_t table,
@@ -175,17 +171,17 @@ static uint64_t slots_of(struct bytes reach)
 }
 
 /* A marker t/TABLE/...  Of several of a kind the last one applies. */
-static void add_own_marker(struct conversion *x, const struct manifest_row *m)
+static void add_own_marker(struct conversion *x, struct manifest_row m)
 {
-	struct bytes head = m->head.n > 0 ? m->head : ITEM_EMPTY;
+	struct bytes head = m.head.n > 0 ? m.head : ITEM_EMPTY;
 	uint64_t n[ARCHIVE_MATCH_MAX];
 
 	x->exists = true;
-	if (archive_match(m->key, "t/#/floor/#", n)) {
+	if (archive_match(m.key, "t/#/floor/#", n)) {
 		x->floor = n[1];
-	} else if (archive_match(m->key, "t/#/pruned/#", n)) {
-		x->is_expired = m->head.n > 0 && keeps_only_backups(head);
-	} else if (archive_match(m->key, "t/#/reach/#", n) && n[1] > x->c.time) {
+	} else if (archive_match(m.key, "t/#/pruned/#", n)) {
+		x->is_expired = m.head.n > 0 && keeps_only_backups(head);
+	} else if (archive_match(m.key, "t/#/reach/#", n) && n[1] > x->c.time) {
 		x->c.time = n[1];
 		x->c.slots = slots_of(head);
 	}
@@ -210,12 +206,12 @@ static void add_periods(struct conversion *x, const struct row_list *markers)
 	char *prefix = mem_fmt("gap/%016" PRIx64, c->table);
 	uint64_t n[ARCHIVE_MATCH_MAX], floor = 0, from = 0;
 
-	for (size_t i = row_list_seek(markers, prefix); i < markers->n; i++) {
+	for (size_t i = row_list_seek(markers, prefix); i < row_list_seek_past(markers, prefix); i++) {
 		const char *key = row_list_at(markers, i).key;
 		bool acknowledged = archive_match(key, "gap/#-#-#-ack", n);
 
-		if ((!acknowledged && !archive_match(key, "gap/#-#-#", n)) || n[0] != c->table)
-			break;
+		if (!acknowledged)
+			archive_match(key, "gap/#-#-#", n);
 		if (c->ranges == 0 || n[1] > from) {
 			from = MAX(n[1], n[2]);
 			coverage_exclude(c, &(struct coverage_range){ COVERAGE_GAP, from, .to = COVERAGE_OPEN });
@@ -232,23 +228,23 @@ static void add_periods(struct conversion *x, const struct row_list *markers)
 }
 
 /* A marker outside t/.  Earlier versions report damage by a gap as well, so its record needs no acknowledgement. */
-static void add_shared_marker(struct coverage *c, const struct manifest_row *m)
+static void add_shared_marker(struct coverage *c, struct manifest_row m)
 {
 	struct coverage_range r = { .kind = 0 };
 	uint64_t n[ARCHIVE_MATCH_MAX];
 
-	if (archive_match(m->key, "intent/#-#-#-#-#", n) && n[0] == c->table && n[1] <= n[2] && n[2] <= n[3] &&
+	if (archive_match(m.key, "intent/#-#-#-#-#", n) && n[0] == c->table && n[1] <= n[2] && n[2] <= n[3] &&
 	    n[1] < n[3]) {
 		MEM_PUSH(c->intent, c->intents, (struct coverage_intent){ n[1], n[2], n[3], n[4] });
-	} else if (archive_match(m->key, "dropped/#-#", n) && n[0] == c->table) {
+	} else if (archive_match(m.key, "dropped/#-#", n) && n[0] == c->table) {
 		c->dropped = n[1];
-	} else if (archive_match(m->key, "ahead/#/#/#", n) && (n[0] == c->table || n[0] == 0)) {
+	} else if (archive_match(m.key, "ahead/#/#/#", n) && (n[0] == c->table || n[0] == 0)) {
 		r = (struct coverage_range){ n[0] == 0 ? COVERAGE_TORN : COVERAGE_CLOCK, n[1], n[2],
 			                     .acknowledged = true };
-	} else if (m->head.n > 0 && attr_number(m->head, "Table") == c->table) {
-		r = (struct coverage_range){ COVERAGE_DAMAGE, attr_number(m->head, "From"), attr_number(m->head, "To"),
-			                     !attr_has(m->head, "Reported"), .group = attr_number(m->head, "Group") };
-		snprintf(r.why, sizeof r.why, "%.*s", BYTES_ARG(attr_body(m->head, "Why", ITEM_B)));
+	} else if (m.head.n > 0 && attr_number(m.head, "Table") == c->table) {
+		r = (struct coverage_range){ COVERAGE_DAMAGE, attr_number(m.head, "From"), attr_number(m.head, "To"),
+			                     !attr_has(m.head, "Reported"), .group = attr_number(m.head, "Group") };
+		snprintf(r.why, sizeof r.why, "%.*s", BYTES_ARG(attr_body(m.head, "Why", ITEM_B)));
 	}
 	if (r.from < r.to && r.to > c->floor)
 		coverage_exclude(c, &r);
@@ -292,19 +288,11 @@ static void convert_table(uint64_t table, const struct legacy_times *times, cons
 		x.c.followed = x.exists = shared->followed;
 		x.is_released = !shared->followed;
 	}
-	for (size_t i = row_list_seek(markers, dir); i < markers->n; i++) {
-		struct manifest_row m = row_list_at(markers, i);
-
-		if (!bytes_starts(bytes_str(m.key), bytes_str(dir)))
-			break;
-		add_own_marker(&x, &m);
-	}
+	for (size_t i = row_list_seek(markers, dir); i < row_list_seek_past(markers, dir); i++)
+		add_own_marker(&x, row_list_at(markers, i));
 	add_periods(&x, markers);
-	for (size_t i = 0, end = row_list_seek(markers, "t/"); i < end; i++) {
-		struct manifest_row m = row_list_at(markers, i);
-
-		add_shared_marker(&x.c, &m);
-	}
+	for (size_t i = 0, end = row_list_seek(markers, "t/"); i < end; i++)
+		add_shared_marker(&x.c, row_list_at(markers, i));
 	conclude(&x, markers);
 	if (x.is_expired) {
 		uint64_t dropped = x.c.dropped > 0 ? x.c.dropped : MAX(x.c.time, 1);
@@ -323,14 +311,11 @@ static void convert_table(uint64_t table, const struct legacy_times *times, cons
 
 static void convert_all(const struct legacy_times *times, const struct row_list *markers, struct row_list *out)
 {
-	uint64_t last = 0;
+	uint64_t table, last = 0;
 
-	for (size_t i = row_list_seek(markers, "t/"); i < markers->n; i++) {
-		uint64_t table = strtoull(row_list_at(markers, i).key + strlen("t/"), NULL, 16);
-
-		if (table != last)
+	for (size_t i = row_list_seek(markers, "t/"); i < markers->n; i++)
+		if ((table = strtoull(row_list_at(markers, i).key + strlen("t/"), NULL, 16)) != last)
 			convert_table(last = table, times, markers, out);
-	}
 	for (const struct legacy_time *e = times->v; e < times->v + times->n; e++)
 		if (e->followed)
 			convert_table(e->table, times, markers, out);
@@ -365,11 +350,9 @@ enum repo_result legacy_tables_list(struct archive *a, struct legacy_tables *t, 
 	pthread_mutex_lock(&t->lock);
 	if (!t->has_all && !row_list_find(&t->rows, key, NULL))
 		r = convert_tables(a, t, heads, table);
-	for (size_t i = row_list_seek(&t->rows, key); i < t->rows.n; i++) {
+	for (size_t i = row_list_seek(&t->rows, key); i < row_list_seek_past(&t->rows, key); i++) {
 		struct manifest_row row = row_list_at(&t->rows, i);
 
-		if (!bytes_starts(bytes_str(row.key), bytes_str(key)))
-			break;
 		if (!row.is_deleted)
 			row_list_put(out, &row);
 	}

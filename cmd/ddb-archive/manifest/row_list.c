@@ -132,6 +132,14 @@ static bool has_key_at(const struct row_list *l, size_t i, const char *key)
 	return i < l->n && strcmp((const char *)l->v[i].p, key) == 0;
 }
 
+size_t row_list_seek_past(const struct row_list *l, const char *prefix)
+{
+	size_t i;
+
+	ARRAY_BISECT(i, l->n, strncmp((const char *)l->v[i].p, prefix, strlen(prefix)) <= 0);
+	return i;
+}
+
 bool row_list_find(const struct row_list *l, const char *key, struct manifest_row *out)
 {
 	size_t i = row_list_seek(l, key);

@@ -33,7 +33,8 @@ struct row_list row_list_copy(const struct row_list *l);
 
 /* The pointers in the result are valid until that row is replaced or removed. */
 struct manifest_row row_list_at(const struct row_list *l, size_t i);
-size_t row_list_seek(const struct row_list *l, const char *key); /* the first position whose key is not lower */
+size_t row_list_seek(const struct row_list *l, const char *key);         /* the first position whose key is not lower */
+size_t row_list_seek_past(const struct row_list *l, const char *prefix); /* and after all keys with this prefix */
 bool row_list_find(const struct row_list *l, const char *key, struct manifest_row *out); /* out may be NULL */
 
 void row_list_put(struct row_list *l, const struct manifest_row *row); /* a copy; it replaces a row of the same key */

@@ -26,25 +26,19 @@
 #define BULK_DAYS 90 /* for which the record of a bulk put is kept after its end */
 #define HOUR_MS 3600000u
 
-struct pass {
-	struct prune p;
-	struct archive *own, *older; /* older: views of the predecessors that this cluster has taken over */
-	size_t olders;
-	uint64_t leap; /* of the clocks, which p.present leaves out */
-};
-
 /* --- the folders -------------------------------------------------------------------------------------------------- */
 
-static int find_predecessors(struct pass *r)
+static int find_folders(struct prune *p, struct archive *own)
 {
-	struct predecessor_walk w = predecessor_walk_begin(r->own);
+	struct predecessor_walk w = predecessor_walk_begin(own);
 
+	MEM_PUSH(p->folder, p->folders, *own);
 	if (w.code == 0 && w.n > 0)
-		w.code = predecessor_origins(r->own, &r->p.origin, &r->p.origins);
+		w.code = predecessor_origins(own, &p->origin, &p->origins);
 	while (predecessor_walk_next(&w)) {
 		enum succession_state state;
 
-		w.code = succession_state(r->own, w.view.id, &state);
+		w.code = succession_state(own, w.view.id, &state);
 		if (w.code == 0 && state == SUCCESSION_INHERITED)
 			log_warn(
 				"prune: the archive of cluster %s is only read; if that cluster is gone for good, run: "
@@ -52,21 +46,21 @@ static int find_predecessors(struct pass *r)
 				w.view.id, w.view.id);
 		if (w.code != 0 || state != SUCCESSION_TAKEN)
 			continue;
-		MEM_PUSH(r->older, r->olders, w.view);
-		w.code = predecessor_origins(&w.view, &r->p.origin, &r->p.origins);
+		MEM_PUSH(p->folder, p->folders, w.view);
+		w.code = predecessor_origins(&w.view, &p->origin, &p->origins);
 	}
-	if (w.code == 0 && w.n > 0 && !r->p.o.dry_run)
-		review_publish(r->own, true); /* an earlier version has left no note */
+	if (w.code == 0 && w.n > 0 && !p->o.dry_run)
+		review_publish(own, true); /* an earlier version has left no note */
 	return predecessor_walk_end(&w);
 }
 
 /* A name that matches no table is an error, so named tables are pruned only in this cluster's own folder. */
-static int each_folder(struct pass *r, int (*each)(struct prune *p, struct archive *a))
+static int each_folder(struct prune *p, int (*each)(struct prune *p, struct archive *a))
 {
-	int code = each(&r->p, r->own);
+	int code = 0;
 
-	for (size_t k = 0; k < r->olders && r->p.names == 0 && code == 0; k++)
-		code = each(&r->p, &r->older[k]);
+	for (size_t k = 0; k < (p->names > 0 ? 1 : p->folders) && code == 0; k++)
+		code = each(p, &p->folder[k]);
 	return code;
 }
 
@@ -111,13 +105,13 @@ static int retire_keys(struct prune *p, struct archive *a)
 
 /* --- the size limit ----------------------------------------------------------------------------------------------- */
 
-static int measure(struct pass *r, uint64_t *bytes)
+static int measure(struct prune *p, uint64_t *bytes)
 {
 	int code = 0;
 
 	*bytes = 0;
-	for (size_t k = 0; k <= r->olders && code == 0; k++) {
-		struct rows all = rows_begin(k < r->olders ? &r->older[k] : r->own, "t/");
+	for (size_t k = 0; k < p->folders && code == 0; k++) {
+		struct rows all = rows_begin(&p->folder[k], "t/");
 
 		while (rows_next(&all))
 			*bytes += all.row.bytes;
@@ -130,27 +124,29 @@ static int measure(struct pass *r, uint64_t *bytes)
  * Halve the retention period until the archive has at most `most` bytes.  This may advance the present, but expires no
  * backup.
  */
-static int shrink(struct pass *r, uint64_t most)
+static int shrink(struct prune *p, uint64_t most)
 {
-	uint64_t within = PRUNE_APPLY_DAYS * PRUNE_PLAN_DAY_US / 1000, bytes = 0;
-	int code = measure(r, &bytes);
+	uint64_t longest = PRUNE_APPLY_DAYS * PRUNE_PLAN_DAY_US / 1000, bytes = 0;
+	uint64_t within = p->o.within_ms > 0 ? MIN(p->o.within_ms, longest) : longest;
+	int code = measure(p, &bytes);
+	bool was_too_large = bytes > most;
 
-	while (code == 0 && bytes > most && (within > HOUR_MS || r->leap > 0)) {
-		if (within == HOUR_MS) { /* the size limit holds after a downtime too */
-			uint64_t step = r->leap > HOUR_MS * UINT64_C(1000) ? r->leap / 2 : r->leap;
+	while (code == 0 && bytes > most && (within > HOUR_MS || p->leap > 0)) {
+		if (within <= HOUR_MS) { /* the size limit holds after a downtime too */
+			uint64_t step = p->leap > HOUR_MS * UINT64_C(1000) ? p->leap / 2 : p->leap;
 
-			r->p.present += step;
-			r->leap -= step;
+			p->present += step;
+			p->leap -= step;
 		}
-		within = MAX(within / 2, HOUR_MS);
-		r->p.o.within_ms = within;
-		r->p.mode = SWEEP_NOW;
-		r->p.erase.stayed = r->p.erase.stayed_bytes = 0; /* each sweep counts them again */
-		code = each_folder(r, prune_apply);
+		within = MAX(within / 2, MIN(within, HOUR_MS));
+		p->o.within_ms = within;
+		p->mode = SWEEP_NOW;
+		p->erase.stayed = p->erase.stayed_bytes = 0; /* each sweep counts them again */
+		code = each_folder(p, prune_apply);
 		if (code == 0)
-			code = measure(r, &bytes);
+			code = measure(p, &bytes);
 	}
-	if (code == 0 && r->p.o.within_ms > 0 && bytes <= most)
+	if (code == 0 && was_too_large && bytes <= most)
 		log_warn("tables can be restored to the last %.1f days only: the archive may have no more than %" PRIu64
 		         " MB",
 		         (double)within / 86400000, most >> 20);
@@ -162,11 +158,14 @@ static int shrink(struct pass *r, uint64_t most)
 
 /* --- the clock ---------------------------------------------------------------------------------------------------- */
 
-/* A clock that is weeks ahead would expire everything.  In a running cluster, restorable times show the nodes' time. */
+/*
+ * A clock that is weeks ahead would expire everything.  In a running cluster, restorable times show the nodes' time.
+ * If all clocks are ahead, only prune's own clock shows it.
+ */
 static int find_present(struct prune *p, struct archive *a)
 {
+	uint64_t steady = steady_file_advance(a, p->now, &p->o), end = 0;
 	struct coverage *all;
-	uint64_t end = 0;
 	size_t n;
 	int code = tables_list(a, &all, &n);
 
@@ -178,35 +177,30 @@ static int find_present(struct prune *p, struct archive *a)
 		log_warn("prune: the archive ends %" PRIu64 " days before this host's clock, so retention counts from "
 		         "its end; check the clock, and `ddb-archive status`",
 		         (p->now - end) / PRUNE_PLAN_DAY_US);
-	return code;
-}
-
-/* The restorable times do not help if all clocks are ahead. */
-static void leave_out_leap(struct pass *r, uint64_t steady)
-{
-	r->leap = r->p.present - MIN(r->p.present, steady);
-	r->p.present -= r->leap;
-	if (r->leap > PRUNE_PLAN_DAY_US)
+	p->leap = p->present - MIN(p->present, steady);
+	p->present -= p->leap;
+	if (p->leap > PRUNE_PLAN_DAY_US)
 		log_warn("prune: the clock has leapt %.0f days ahead, or the host was off; retention does not count "
 		         "them yet; if the clock is right, run `ddb-archive prune --trust-clock`",
-		         (double)r->leap / PRUNE_PLAN_DAY_US);
+		         (double)p->leap / PRUNE_PLAN_DAY_US);
+	return code;
 }
 
 /* --- a run -------------------------------------------------------------------------------------------------------- */
 
-static int prune_all(struct pass *r)
+static int prune_all(struct prune *p)
 {
-	const struct prune_options *o = &r->p.o;
-	int code = o->dry_run ? 0 : succession_erase_hidden(r->own);
+	const struct prune_options *o = &p->o;
+	int code = o->dry_run ? 0 : succession_erase_hidden(p->folder);
 
 	if (code == 0 && !o->dry_run && o->delete_backup != NULL)
-		code = backup_delete(r->own, o->delete_backup);
+		code = backup_delete(p->folder, o->delete_backup);
 	if (code == 0)
-		code = each_folder(r, prune_folder);
+		code = each_folder(p, prune_folder);
 	if (code == 0 && !o->dry_run && o->max_bytes > 0)
-		code = shrink(r, o->max_bytes);
-	if (code == 0 && !o->dry_run && r->p.names == 0)
-		code = each_folder(r, retire_keys);
+		code = shrink(p, o->max_bytes);
+	if (code == 0 && !o->dry_run && p->names == 0)
+		code = each_folder(p, retire_keys);
 	return code;
 }
 
@@ -219,16 +213,16 @@ static int sweep_only(struct prune *p, struct archive *a)
 }
 
 /* The storage has rejected a commit.  Delete what `frees` finds without one, and try again. */
-static int make_room(struct pass *r, int (*frees)(struct prune *p, struct archive *a))
+static int make_room(struct prune *p, int (*frees)(struct prune *p, struct archive *a))
 {
 	int code;
 
-	r->p.mode = SWEEP_FULL;
-	code = each_folder(r, frees);
-	r->p.mode = SWEEP_NOW;
+	p->mode = SWEEP_FULL;
+	code = each_folder(p, frees);
+	p->mode = SWEEP_NOW;
 	if (code == 0)
-		code = folder_commit(r->own, NULL, NULL);
-	return code == 0 ? prune_all(r) : code;
+		code = folder_commit(p->folder, NULL, NULL);
+	return code == 0 ? prune_all(p) : code;
 }
 
 /* The agent's run does not fail for a key that may not delete, because that is a valid way to run an archive. */
@@ -246,8 +240,7 @@ static int report_leftovers(const struct prune *p, struct archive *a)
 	report_bytes(&what, p->erase.stayed_bytes);
 	if (p->erase.rejection[0] != '\0') {
 		log_warn("prune: %.*s are not needed, but cannot be deleted (%s); run `ddb-archive prune` with a key "
-		         "that "
-		         "may delete",
+		         "that may delete",
 		         BYTES_ARG(what), p->erase.rejection);
 		code = p->o.is_routine ? 0 : DDB_EXIT_REFUSED;
 	} else if (p->erase.stayed > 0) {
@@ -270,32 +263,31 @@ static int find_backup(struct archive *a, const char **id)
 
 int prune_run(struct archive *a, struct cron *cron, const struct prune_options *o, char *const *names, size_t n)
 {
-	struct pass r = {
-		.p = { *o, names, n, .now = clock_wall_us(), .mode = o->is_routine ? SWEEP_ROUTINE : SWEEP_NOW,
-		       .erase = { cron, .left = o->max_delete } },
-		.own = a,
-	};
-	uint64_t steady = steady_file_advance(a, r.p.now, o);
-	int code = find_present(&r.p, a), left;
+	struct prune p = { *o,
+		           names,
+		           n,
+		           .now = clock_wall_us(),
+		           .mode = o->is_routine ? SWEEP_ROUTINE : SWEEP_NOW,
+		           .erase = { cron, .left = o->max_delete } };
+	int code = find_present(&p, a), left;
 
-	leave_out_leap(&r, steady);
 	if (code == 0 && o->delete_backup != NULL)
-		code = find_backup(a, &r.p.o.delete_backup);
+		code = find_backup(a, &p.o.delete_backup);
 	if (code == 0)
-		code = find_predecessors(&r);
+		code = find_folders(&p, a);
 	if (code == 0) {
-		code = folder_is_full(a) ? DDB_EXIT_IO : prune_all(&r);
+		code = folder_is_full(a) ? DDB_EXIT_IO : prune_all(&p);
 		if (folder_is_full(a))
-			code = make_room(&r, sweep_only);
+			code = make_room(&p, sweep_only);
 		if (folder_is_full(a))
-			code = make_room(&r, prune_apply);
+			code = make_room(&p, prune_apply);
 		if (folder_is_full(a))
 			log_err("prune: the repository is still full, so the manifest may name objects that are "
 			        "deleted; "
 			        "raise its quota, shorten --keep-within or add --delete-backup, and run prune again");
 	}
-	left = report_leftovers(&r.p, a);
-	free(r.older);
-	free(r.p.origin);
-	return code != 0 ? code : left != 0 ? left : r.p.skipped;
+	left = report_leftovers(&p, a);
+	free(p.folder);
+	free(p.origin);
+	return code != 0 ? code : left != 0 ? left : p.skipped;
 }

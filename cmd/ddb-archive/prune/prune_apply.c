@@ -111,8 +111,7 @@ static bool has_expired(const struct prune *p, struct archive *a, const struct i
 static bool loses_rows(const struct prune_plan *plan, const struct inventory_group *g)
 {
 	char *dir = mem_fmt(TABLE_DIR "g/%016" PRIx64 "/", plan->i->table, g->group);
-	size_t k = row_list_seek(&plan->rows, dir);
-	bool loses = k < plan->rows.n && bytes_starts(bytes_str(row_list_at(&plan->rows, k).key), bytes_str(dir));
+	bool loses = row_list_seek(&plan->rows, dir) < row_list_seek_past(&plan->rows, dir);
 
 	free(dir);
 	return loses;
@@ -292,11 +291,9 @@ static void print_table(const struct archive *a, const struct surveyed *t, const
 	char *dir = mem_fmt(TABLE_DIR, t->table);
 	uint64_t count = 0, bytes = 0;
 
-	for (size_t k = row_list_seek(objects, dir); k < objects->n; k++) {
+	for (size_t k = row_list_seek(objects, dir); k < row_list_seek_past(objects, dir); k++) {
 		struct manifest_row object = row_list_at(objects, k);
 
-		if (!bytes_starts(bytes_str(object.key), bytes_str(dir)))
-			break;
 		if (is_dry)
 			buf_fmt(out, "%s/%s\n", a->id, object.key);
 		count += !sweep_is_merged(&object);

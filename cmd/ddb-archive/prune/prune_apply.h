@@ -10,10 +10,13 @@ struct prune { /* one run */
 	struct prune_options o;
 	char *const *name; /* of the tables to prune; all if there is none */
 	size_t names;
-	struct predecessor_origin *origin; /* of the tables of all folders that are pruned */
+	struct archive *folder; /* views: the cluster's own, and the predecessors that it has taken over */
+	size_t folders;
+	struct predecessor_origin *origin; /* of the tables of all these */
 	size_t origins;
 	uint64_t now;
 	uint64_t present;     /* retention counts back from here: now, unless this host's clock is suspect */
+	uint64_t leap;        /* of the clocks, which `present` leaves out */
 	enum sweep_mode mode; /* with SWEEP_FULL the objects that would expire are deleted without a commit */
 	struct erase erase;
 	_Atomic int skipped; /* the exit code of a table that was not pruned or not merged, while the others were */

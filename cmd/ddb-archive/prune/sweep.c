@@ -39,10 +39,9 @@ struct sweep {
 	struct row_list kept;    /* what the manifest names, or has expired too recently */
 	struct row_list expired; /* what it has expired */
 	struct row_list garbage; /* what the listing has besides */
-	struct row_list commits, pages;
-	bool has_plain;             /* a row has an object that may not be encrypted */
-	bool has_young;             /* an unnamed upload that a commit may still enter */
-	bool has_legacy, is_marked; /* any name of format 1; the heartbeat LEGACY_HEARTBEAT_CONVERTED */
+	bool has_plain;          /* a row has an object that may not be encrypted */
+	bool has_young;          /* an unnamed upload that a commit may still enter */
+	bool has_legacy;         /* any name of format 1 */
 };
 
 static void add_name(struct row_list *l, const char *name, uint64_t bytes)
@@ -124,149 +123,127 @@ static int read_expired(struct sweep *s)
 	return rows_end(&r);
 }
 
-static void keep_object(struct sweep *s, char *name) /* takes ownership */
+/* --- commits and pages -------------------------------------------------------------------------------------------- */
+
+/* *out is empty if the commit cannot be read, for whatever reason, or does not have this key. */
+static enum repo_result read_commit(const struct sweep *s, uint64_t serial, uint64_t key_id, struct manifest *out)
 {
-	add_name(&s->kept, name, 0);
+	struct buf stored = { 0 };
+	enum repo_result r = commit_get(s->a, serial, &stored);
+
+	*out = (struct manifest){ .pages = 0 };
+	if (r == REPO_OK)
+		r = encrypt_id_of(buf_view(&stored)) == key_id ? commit_open(s->a, serial, buf_view(&stored), out)
+		                                               : REPO_NO_KEY;
+	buf_fini(&stored);
+	return r;
+}
+
+static enum repo_result keep_commit(struct sweep *s, uint64_t serial, uint64_t key_id)
+{
+	char *name = commit_name(s->a, serial);
+	struct manifest m;
+	enum repo_result r = read_commit(s, serial, key_id, &m);
+
+	if (r == REPO_OK)
+		add_name(&s->kept, name + strlen(s->a->id) + 1, 0);
 	free(name);
+	for (size_t i = 0; i < m.pages * PAGE_COPIES; i++) {
+		name = page_name(&m.page[i / PAGE_COPIES], i % PAGE_COPIES);
+		add_name(&s->kept, name, 0);
+		free(name);
+	}
+	manifest_fini(&m);
+	return r;
 }
 
 /* Without the archive's first key, only this commit leads to the objects that are still plain (commit_last_plain). */
 static int keep_last_plain(struct sweep *s)
 {
-	struct manifest m = { .pages = 0 };
-	struct buf stored = { 0 };
 	uint64_t serial = 0;
 	enum repo_result r = s->has_plain && s->info.key_id != KEYRING_NONE ? commit_last_plain(s->a, &serial)
 	                                                                    : REPO_OK;
 
-	if (r == REPO_OK && serial > 0 && (r = commit_get(s->a, serial, &stored)) == REPO_OK &&
-	    commit_open(s->a, serial, buf_view(&stored), &m) == REPO_OK)
-		keep_object(s, mem_fmt(COMMIT_DIR "%016" PRIx64, ~serial));
-	for (size_t i = 0; i < m.pages * PAGE_COPIES; i++)
-		keep_object(s, page_name(&m.page[i / PAGE_COPIES], i % PAGE_COPIES));
-	manifest_fini(&m);
-	buf_fini(&stored);
-	return r == REPO_OK || r == REPO_ABSENT || r == REPO_COLD ? 0 : archive_failed(s->a, s->a->id, r);
+	if (r == REPO_OK && serial > 0)
+		r = keep_commit(s, serial, KEYRING_NONE);
+	return r == REPO_OK || r == REPO_ABSENT || r == REPO_COLD || r == REPO_DAMAGED
+	               ? 0
+	               : archive_failed(s->a, s->a->id, r);
 }
 
-/* --- what the listing says ---------------------------------------------------------------------------------------- */
-
-/*
- * A data object of format 1 counts as an upload before the first commit, because a writer that has missed the
- * conversion may still enter it.  Its small objects have become heads, so nothing will ever name them.
- */
-static void sort_object(struct sweep *s, const char *name, uint64_t bytes)
-{
-	enum legacy_kind kind = legacy_objects_kind(name);
-	uint64_t serial = 0;
-	bool is_upload = upload_parse(name, &serial) || kind == LEGACY_DATA || kind == LEGACY_MERGED_SEGMENT;
-
-	s->has_legacy |= kind != LEGACY_FOREIGN;
-	if (row_list_find(&s->kept, name, NULL) || row_list_find(&s->expired, name, NULL))
-		return;
-	if (archive_match(name, "owner/#", &serial) && serial == LEGACY_HEARTBEAT_CONVERTED)
-		s->is_marked = true;
-	else if (commit_parse(name, &serial))
-		add_name(&s->commits, name, bytes);
-	else if (is_upload && bytes_starts(bytes_str(name), BYTES_LIT(PAGE_DIR)))
-		add_name(&s->pages, name, bytes);
-	else if (is_upload && serial >= s->info.head.swept)
-		s->has_young = true;
-	else
-		add_name(&s->garbage, name, bytes);
-}
-
-static int list_folder(struct sweep *s)
-{
-	struct folder_listing l = { .bytes = 0 };
-	enum repo_result r = REPO_OK;
-	int code = folder_listing_read(s->a, "", &l);
-
-	for (size_t i = 0; i < l.objects.n; i++)
-		sort_object(s, row_list_at(&l.objects, i).key, row_list_at(&l.objects, i).bytes);
-	folder_listing_fini(&l);
-	if (code == 0 && s->has_legacy && !s->is_marked && s->mode != SWEEP_FULL)
-		r = legacy_heartbeat_mark_converted(s->a);
-	return r == REPO_OK ? code : archive_failed(s->a, s->a->id, r);
-}
-
-/* --- commits and pages -------------------------------------------------------------------------------------------- */
-
-static uint64_t serial_at(const struct sweep *s, size_t i) /* the newest is first */
+static uint64_t serial_at(const struct row_list *objects, size_t i) /* the newest commit is first */
 {
 	uint64_t serial;
 
-	commit_parse(row_list_at(&s->commits, i).key, &serial);
+	commit_parse(row_list_at(objects, i).key, &serial);
 	return serial;
 }
 
-/* *out is empty if the commit cannot be read, for whatever reason, or has a key that the manifest has given up. */
-static bool read_commit(const struct sweep *s, uint64_t serial, struct manifest *out)
+/*
+ * The serial number of the oldest commit that stays.  A listing has no times, so this is a binary search.  A commit
+ * counts as old if it is unreadable, or has a key that the manifest has given up.
+ */
+static uint64_t find_oldest(const struct sweep *s, const struct row_list *objects)
 {
-	struct buf stored = { 0 };
-	bool ok;
+	size_t first = row_list_seek(objects, COMMIT_DIR), low = first, high = row_list_seek_past(objects, COMMIT_DIR);
 
-	*out = (struct manifest){ .pages = 0 };
-	ok = commit_get(s->a, serial, &stored) == REPO_OK && encrypt_id_of(buf_view(&stored)) == s->info.key_id &&
-	     commit_open(s->a, serial, buf_view(&stored), out) == REPO_OK;
-	buf_fini(&stored);
-	return ok;
-}
-
-/* How many commits stay.  A listing has no times, so this is a binary search.  An unreadable commit counts as old. */
-static size_t count_recent(const struct sweep *s)
-{
-	size_t low = 0, high = s->commits.n;
-
-	while (low < high && (low < COMMIT_KEPT || serial_at(s, low) + COMMIT_KEPT > s->info.head.serial))
+	while (low < high && (low < first + COMMIT_KEPT || serial_at(objects, low) + COMMIT_KEPT > s->info.head.serial))
 		low++;
 	while (low < high && s->mode != SWEEP_FULL) {
 		size_t middle = low + (high - low) / 2;
 		struct manifest m;
 
-		read_commit(s, serial_at(s, middle), &m);
+		read_commit(s, serial_at(objects, middle), s->info.key_id, &m);
 		if (is_older(s, m.head.time, HOUR_US))
 			high = middle;
 		else
 			low = middle + 1;
 		manifest_fini(&m);
 	}
-	return low;
+	return low > first ? serial_at(objects, low - 1) : 0;
 }
 
-static bool keep_pages(struct sweep *s, uint64_t serial)
-{
-	struct manifest m;
-	bool ok = read_commit(s, serial, &m);
-
-	for (size_t i = 0; i < m.pages * PAGE_COPIES; i++) {
-		char *name = page_name(&m.page[i / PAGE_COPIES], i % PAGE_COPIES);
-
-		row_list_remove(&s->pages, name);
-		free(name);
-	}
-	manifest_fini(&m);
-	return ok;
-}
+/* --- what the listing says ---------------------------------------------------------------------------------------- */
 
 /*
  * A page is written for one commit, and a commit that has dropped it is followed by none that has it.  So the commits
  * that stay need only the pages of the oldest, and those written since.  The current one is read as well, because it
  * may have been made from an earlier commit than its predecessor, if that was damaged.
+ *
+ * A data object of format 1 counts as an upload before the first commit, because a writer that has missed the
+ * conversion may still enter it.  Its small objects have become heads, so nothing will ever name them.
+ *
+ * If the manifest has lost rows, their objects look like garbage, and may be what an operator needs to repair it.
  */
-static void choose_commits(struct sweep *s)
+static void find_garbage(struct sweep *s, const struct row_list *objects)
 {
-	size_t recent = count_recent(s);
-	uint64_t oldest = recent > 0 ? serial_at(s, recent - 1) : 0, serial;
-	bool is_known = s->pages.n > 0 && keep_pages(s, oldest) && keep_pages(s, s->info.head.serial);
+	uint64_t oldest = find_oldest(s, objects);
+	bool knows_pages = row_list_seek(objects, PAGE_DIR) < row_list_seek_past(objects, PAGE_DIR) &&
+	                   keep_commit(s, oldest, s->info.key_id) == REPO_OK &&
+	                   keep_commit(s, s->info.head.serial, s->info.key_id) == REPO_OK;
+	bool knows_rows = last_commit_lost_at(s->a) == 0 && s->info.head.serial == s->info.newest;
 
-	for (size_t i = recent; i < s->commits.n; i++)
-		add_name(&s->garbage, row_list_at(&s->commits, i).key, row_list_at(&s->commits, i).bytes);
-	for (size_t i = 0; is_known && i < s->pages.n; i++) {
-		struct manifest_row page = row_list_at(&s->pages, i);
+	for (size_t i = 0; i < objects->n; i++) {
+		struct manifest_row object = row_list_at(objects, i);
+		enum legacy_kind kind = legacy_objects_kind(object.key);
+		uint64_t serial = 0;
+		bool is_upload = upload_parse(object.key, &serial) || kind == LEGACY_DATA ||
+		                 kind == LEGACY_MERGED_SEGMENT;
+		bool is_garbage = knows_rows;
 
-		if (upload_parse(page.key, &serial) && serial < oldest)
-			row_list_put(&s->garbage, &page);
+		s->has_legacy |= kind != LEGACY_FOREIGN;
+		if (row_list_find(&s->kept, object.key, NULL) || row_list_find(&s->expired, object.key, NULL))
+			continue;
+		if (commit_parse(object.key, &serial)) {
+			is_garbage = serial < oldest;
+		} else if (bytes_starts(bytes_str(object.key), BYTES_LIT(PAGE_DIR))) {
+			is_garbage = knows_pages && serial < oldest;
+		} else if (is_upload && serial >= s->info.head.swept) {
+			is_garbage = false;
+			s->has_young = true;
+		}
+		if (is_garbage)
+			add_name(&s->garbage, object.key, object.bytes);
 	}
 }
 
@@ -310,12 +287,21 @@ static int record_sweep(struct archive *a, void *arg)
 	return code;
 }
 
-/* If the manifest has lost rows, their objects look like garbage, and may be what an operator needs to repair it. */
+/* A writer that has converted the folder may have died before it left the mark. */
 static int delete_unnamed(struct sweep *s)
 {
 	uint64_t kept = repo_kept(s->a->repo, NULL), put_back = 0;
-	int code = list_folder(s);
+	struct folder_listing l = { .bytes = 0 };
+	enum repo_result r;
+	int code = folder_listing_read(s->a, "", &l);
 
+	add_name(&s->kept, LEGACY_HEARTBEAT_MARK, 0);
+	if (code == 0)
+		find_garbage(s, &l.objects);
+	if (s->has_legacy && s->mode != SWEEP_FULL && !row_list_find(&l.objects, LEGACY_HEARTBEAT_MARK, NULL) &&
+	    (r = legacy_heartbeat_mark_converted(s->a)) != REPO_OK)
+		code = archive_failed(s->a, s->a->id, r);
+	folder_listing_fini(&l);
 	if (code != 0 || (code = branch_find_lost(s->a, &put_back)) != 0)
 		return code;
 	if (put_back > 0) {
@@ -323,9 +309,6 @@ static int delete_unnamed(struct sweep *s)
 			"no objects are deleted, because an archive that had vanished is back; run `ddb-archive mend`");
 		return 0;
 	}
-	if (last_commit_lost_at(s->a) > 0 || s->info.head.serial != s->info.newest)
-		row_list_fini(&s->garbage);
-	choose_commits(s);
 	code = erase_objects(s->a, s->erase, &s->expired);
 	if (code == 0)
 		code = erase_objects(s->a, s->erase, &s->garbage);
@@ -351,7 +334,5 @@ int sweep_folder(struct archive *a, struct erase *e, enum sweep_mode mode, uint6
 	row_list_fini(&s.kept);
 	row_list_fini(&s.expired);
 	row_list_fini(&s.garbage);
-	row_list_fini(&s.commits);
-	row_list_fini(&s.pages);
 	return code;
 }
