@@ -45,6 +45,33 @@ begin_in_quiet_bucket() {
 	wait "$create"
 }
 
+pages_are_stored() {
+	ddb-archive backup other >/dev/null
+	bucket_saw '^PUT .*/page/'
+}
+
+@test "listing: it waits neither for pages after a start, nor for a commit that this home is storing" {
+	local count backup
+	begin_in_quiet_bucket
+	"$DDB_ROOT/build/rel/t/bench/archive_copy" --total 2000
+	wait_for pages_are_stored
+	count=$(ddb backup --list --json | wc -l)
+	cluster_stop
+	bucket_set hold '/page/'
+	cluster_start
+	assert_equal "$(ddb backup --list --json | wc -l)" "$count"
+	bucket_forget
+	bucket_set hold '^PUT .*/commit/'
+	ddb-archive backup tab --name second 3>&- &
+	backup=$!
+	wait_for bucket_saw '^PUT .*/commit/'
+	bucket_set hold '/commit/'
+	assert_equal "$(ddb backup --list --json | wc -l)" "$count"
+	bucket_set hold
+	wait "$backup"
+	assert_equal "$(ddb backup --list --json | wc -l)" $((count + 1))
+}
+
 @test "listing: the changes of the home's other processes are listed at once, without reading the bucket" {
 	local arn
 	begin_in_quiet_bucket

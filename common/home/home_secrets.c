@@ -25,6 +25,7 @@ static const char *const secrets[] = {
 	"access.key*",
 	"archive.key*",
 	"archive-state/commit-*",
+	"archive-state/pages-*",
 	"archive-state/index-*", /* of agents up to format level 10 */
 	"tls/host.pem*",
 	"tls/ca-key.pem*",

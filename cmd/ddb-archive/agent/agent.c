@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "calls/rpc_admin.h"
+#include "folder/folder.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
 #include "push/census.h"
@@ -253,6 +254,7 @@ static int serve(struct agent *g, const struct archive_options *o)
 	g->poll.data = g->prune.data = g->end.data = g;
 	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
 	uv_timer_start(&g->poll, on_poll, FIRST_POLL_MS, POLL_MS);
+	folder_load_pages(&g->a);
 	if (!open_pools(g))
 		return DDB_EXIT_IO;
 	g->verifier = verifier_new(
@@ -268,6 +270,7 @@ static int serve(struct agent *g, const struct archive_options *o)
 	on_cluster_file(g);
 	daemon_ready(&g->d);
 	code = daemon_run(&g->d, drain, g);
+	folder_save_pages(&g->a);
 	if (!is_idle(g)) { /* a thread cannot be interrupted, and still uses what would be freed */
 		net_unlisten(s);
 		log_queue_exit(code);

@@ -349,6 +349,29 @@ int folder_refresh_to(struct archive *a, const struct heartbeat *last)
 	return found ? 0 : folder_refresh(a);
 }
 
+void folder_save_pages(const struct archive *a)
+{
+	struct folder_state *s = share_current(folder_of(a));
+	struct buf pages = { 0 };
+
+	if (s != NULL && a->dir == NULL) {
+		page_cache_encode(s->folder->pages, &s->manifest, &pages);
+		last_commit_save_pages(a, buf_view(&pages));
+	}
+	buf_fini(&pages);
+	folder_release(s);
+}
+
+/* A page has a unique name and never changes, so a copy cannot be outdated. */
+void folder_load_pages(const struct archive *a)
+{
+	struct buf pages = { 0 };
+
+	last_commit_load_pages(a, &pages);
+	page_cache_decode(folder_of(a)->pages, buf_view(&pages));
+	buf_fini(&pages);
+}
+
 int folder_pin(struct archive *a, uint64_t serial)
 {
 	struct folder *f = folder_of(a);

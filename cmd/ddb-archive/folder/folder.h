@@ -36,6 +36,11 @@ int folder_refresh(struct archive *a);
 enum repo_result folder_try_refresh(struct archive *a); /* the same; only repo_why tells of a failure */
 /* The same, but without a request if the commit with this heartbeat is at hand.  It must be the cluster's last. */
 int folder_refresh_to(struct archive *a, const struct heartbeat *last);
+/* Has a process of this home drawn this heartbeat, and not yet returned from its folder_commit? */
+bool folder_is_storing(const struct archive *a, const struct heartbeat *h);
+/* For the agent: keep the cached pages in the home, so that after its next start no listing waits for the bucket. */
+void folder_save_pages(const struct archive *a);
+void folder_load_pages(const struct archive *a);
 /*
  * Move to the newest intact commit whose serial number is at most this one, and stay there whatever is refreshed.
  * Returns DDB_EXIT_NEGATIVE, without logging, if there is none.  With 0, return to the newest commit.  No other thread

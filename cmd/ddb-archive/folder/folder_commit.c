@@ -46,6 +46,7 @@ struct committing {
 	struct archive *a;
 	struct folder_edits edits;
 	struct folder_attempt attempt;
+	int turn;        /* the lock file, or -1 */
 	bool overwrites; /* in format 1: the edits have seen the object that was in their way */
 	bool is_done;
 };
@@ -220,6 +221,29 @@ static enum repo_result begin_next(struct archive *a, const struct folder_state 
 	return r == REPO_OK ? legacy_choose_key(a, &(*next)->manifest.changes, &(*next)->key_id) : r;
 }
 
+/*
+ * The lock file has the value of the heartbeat that a process of this home has drawn and is storing, or 0.  Only the
+ * process that has drawn a heartbeat stores changes with it.  So while the value is there, all acknowledged changes are
+ * in the commit before, and a reader that has that one need not ask the bucket.  A value must not stay after its commit
+ * has returned, so the file is emptied if it cannot be written.
+ */
+static void note_storing(const struct committing *c, uint64_t value)
+{
+	if (c->turn >= 0 && pwrite(c->turn, &value, sizeof value, 0) < 0 && ftruncate(c->turn, 0) != 0)
+		log_warn("cannot write the lock file of commits: %m");
+}
+
+bool folder_is_storing(const struct archive *a, const struct heartbeat *h)
+{
+	int fd = archive_lock_file(a, "commit", a->id);
+	uint64_t value;
+	bool is = fd >= 0 && read(fd, &value, sizeof value) == sizeof value && value == h->value;
+
+	if (fd >= 0)
+		close(fd);
+	return is;
+}
+
 static enum repo_result ask_guard(struct committing *c, const struct folder_state *base, struct folder_state *next)
 {
 	const struct folder_guard *guard = c->a->folders->guard;
@@ -231,6 +255,8 @@ static enum repo_result ask_guard(struct committing *c, const struct folder_stat
 	c->attempt.verdict = FOLDER_COMMIT;
 	r = guard != NULL ? guard->ask(c->a, &c->attempt) : REPO_OK;
 	next->manifest.head.heartbeat = c->attempt.next;
+	if (r == REPO_OK && c->attempt.drawn != 0 && c->attempt.drawn == c->attempt.next.value)
+		note_storing(c, c->attempt.drawn);
 	return r == REPO_OK && c->attempt.verdict == FOLDER_LOOK_AGAIN ? REPO_EXISTS : r;
 }
 
@@ -345,11 +371,11 @@ static void commit_waiting(struct archive *a, struct folder *f)
 	struct committing c = { .a = a, .edits = STAILQ_HEAD_INITIALIZER(c.edits) };
 	struct folder_edit *e;
 	enum repo_result r;
-	int turn, code;
+	int code;
 
 	f->is_committing = true;
 	pthread_mutex_unlock(&f->lock);
-	turn = take_turn(a, f);
+	c.turn = take_turn(a, f);
 	pthread_mutex_lock(&f->lock);
 	STAILQ_CONCAT(&c.edits, &f->waiting);
 	pthread_mutex_unlock(&f->lock);
@@ -357,8 +383,10 @@ static void commit_waiting(struct archive *a, struct folder *f)
 	r = commit_edits(&c);
 	code = r == REPO_OK ? 0 : archive_failed(a, FOLDER_MANIFEST, r);
 	f->is_full = r == REPO_FULL;
-	if (turn >= 0)
-		close(turn);
+	if (c.attempt.drawn != 0)
+		note_storing(&c, 0);
+	if (c.turn >= 0)
+		close(c.turn);
 
 	pthread_mutex_lock(&f->lock);
 	STAILQ_FOREACH(e, &c.edits, next) {

@@ -16,6 +16,7 @@
 
 #define COPY_FILE "commit"
 #define LOST_FILE "commit-lost"
+#define PAGES_FILE "pages"
 #define NOTICE_FILE "vanished"
 
 static bool has_copy(const struct archive *a)
@@ -53,7 +54,7 @@ uint64_t last_commit_lost_progress(const struct archive *a)
 }
 
 /* FILE_OUTPUT makes a second writer give up instead of waiting for one that hangs. */
-void last_commit_save(const struct archive *a, uint64_t progress, struct bytes stored)
+static void write_copy(const struct archive *a, const char *file, uint64_t progress, struct bytes stored)
 {
 	struct buf raw = { 0 };
 	bool muted = log_is_muted();
@@ -65,13 +66,28 @@ void last_commit_save(const struct archive *a, uint64_t progress, struct bytes s
 	buf_u64(&raw, progress);
 	buf_bytes(&raw, stored);
 	store_u64(raw.p, bytes_fnv(BYTES_FNV, bytes_from(buf_view(&raw), 8)));
-	free(archive_state_file(a, COPY_FILE)); /* creates the directory */
-	path = archive_state_path(a, COPY_FILE);
+	free(archive_state_file(a, file)); /* creates the directory */
+	path = archive_state_path(a, file);
 	log_mute(true);
 	sealed_file_replace(a->home, path, buf_view(&raw), FILE_OUTPUT | FILE_SECRET);
 	log_mute(muted);
 	buf_fini(&raw);
 	free(path);
+}
+
+void last_commit_save(const struct archive *a, uint64_t progress, struct bytes stored)
+{
+	write_copy(a, COPY_FILE, progress, stored);
+}
+
+void last_commit_load_pages(const struct archive *a, struct buf *pages)
+{
+	read_copy(a, PAGES_FILE, pages);
+}
+
+void last_commit_save_pages(const struct archive *a, struct bytes pages)
+{
+	write_copy(a, PAGES_FILE, 0, pages);
 }
 
 /* Neither an empty file nor a rename needs space.  The rename fails harmlessly if another process was faster. */

@@ -16,6 +16,10 @@ uint64_t last_commit_load(const struct archive *a, struct buf *stored);
 /* progress: see folder_progress.  A failure is ignored, because the disk may be full. */
 void last_commit_save(const struct archive *a, uint64_t progress, struct bytes stored);
 
+/* The same for some pages of that commit (page_cache_encode), in a file of their own. */
+void last_commit_load_pages(const struct archive *a, struct buf *pages);
+void last_commit_save_pages(const struct archive *a, struct bytes pages);
+
 void last_commit_give_notice(const struct archive *a);
 uint64_t last_commit_lost_at(const struct archive *a);       /* the time of the notice; 0: there is none */
 uint64_t last_commit_lost_progress(const struct archive *a); /* of the copy that was set aside; 0: none */

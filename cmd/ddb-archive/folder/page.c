@@ -12,6 +12,7 @@
 #include "format/workers.h"
 
 #define CACHED_PAGES 128
+#define ENCODED_BYTES (16u << 20) /* no further page is encoded */
 #define PAGES_AT_ONCE 16
 
 /* --- the cache ---------------------------------------------------------------------------------------------------- */
@@ -96,6 +97,45 @@ static void add_cached(struct page_cache *c, const char *name, struct row_list *
 	}
 	row_list_fini(rows);
 	release_page(p);
+}
+
+/* A page that is still being read is left out, because the bucket may hang. */
+void page_cache_encode(struct page_cache *c, const struct manifest *m, struct buf *out)
+{
+	struct buf rows = { 0 };
+
+	pthread_mutex_lock(&c->lock);
+	for (size_t i = 0; i < CACHED_PAGES && c->v[i] != NULL && out->n < ENCODED_BYTES; i++) {
+		struct page *p = c->v[i];
+		bool is_named = false;
+
+		for (size_t k = 0; k < m->pages; k++)
+			is_named |= strcmp(m->page[k].name, p->name) == 0;
+		if (!is_named || pthread_mutex_trylock(&p->loading) != 0)
+			continue;
+		pthread_mutex_unlock(&p->loading);
+		if (p->result != REPO_OK)
+			continue;
+		buf_clear(&rows);
+		row_list_encode(&p->rows, &rows);
+		buf_lenbytes(out, bytes_str(p->name));
+		buf_lenbytes(out, buf_view(&rows));
+	}
+	pthread_mutex_unlock(&c->lock);
+	buf_fini(&rows);
+}
+
+void page_cache_decode(struct page_cache *c, struct bytes raw)
+{
+	for (struct cur in = cur_of(raw); !in.bad && !cur_done(&in);) {
+		struct bytes name = cur_lenbytes(&in);
+		char *text = mem_copy(name.p, name.n);
+		struct row_list rows;
+
+		if (row_list_decode(cur_lenbytes(&in), &rows) && !in.bad)
+			add_cached(c, text, &rows);
+		free(text);
+	}
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */

@@ -14,6 +14,8 @@
 /* The pages that a process has read or written last.  Any thread may use it. */
 struct page_cache *page_cache_new(void);
 void page_cache_free(struct page_cache *c);
+void page_cache_encode(struct page_cache *c, const struct manifest *m, struct buf *out); /* the pages that m names */
+void page_cache_decode(struct page_cache *c, struct bytes raw); /* adds those that are well formed */
 
 /* Reads pages for a struct manifest_source.  The caller sets the first fields, and zeroes the rest. */
 struct page_reader {

@@ -69,11 +69,17 @@ int timeline_enter(struct archive *a, const struct archive_options *o)
 /* Each commit has a heartbeat that the claim got before it was stored.  A directory is quicker than the catalogue. */
 int timeline_refresh(struct archive *a)
 {
+	struct heartbeat wanted;
 	struct claim_row row;
 
 	if (a->dir != NULL || predecessor_is_view(a) || !catalogue_answers(a, &row) || row.claim.n == 0)
 		return folder_refresh(a);
-	return folder_refresh_to(a, &row.claim.series[0].last);
+	wanted = row.claim.series[0].last;
+	if (folder_is_storing(a, &wanted)) {
+		wanted.serial--;
+		wanted.value = row.claim.series[0].prior_value;
+	}
+	return folder_refresh_to(a, &wanted);
 }
 
 int timeline_confirm(struct archive *a)
