@@ -215,3 +215,17 @@ has_forked() { # HOME
 	assert [ -d "repo/$FIRST/commit" ]
 	kits_restore real 2
 }
+
+# bats test_tags=long
+@test "kits: after the upgrade, an older kit restores its backup although it can read nothing of a later table" {
+	WRITES=1
+	production --format-level 10
+	generation real 1
+	on real ddb-archive key --quiet
+	on real ddb create later --key id
+	on real ddb backup later
+	on real ddb upgrade finish
+	on real ddb backup later
+	on real ddb down
+	kit_restores 1 3
+}

@@ -127,9 +127,9 @@ static int note_if_missing(void *arg, const struct manifest_row *row)
 }
 
 /*
- * Lower *time if a restore of this partition to it would miss an object, and then set *older.  A restore reads on to the
- * entries that release its locks, so later segments matter, too.  If the rows from format 1 do not suffice, the restore
- * has the last word.
+ * Lower *time if a restore of this partition to it would miss an object, and then set *older.  A restore reads on to
+ * the entries that release its locks, so later segments matter, too.  If the rows from format 1 do not suffice, or the
+ * key of their objects is missing, the restore has the last word, and falls back to a backup.
  */
 static int check_partition(struct recover_copy *c, const struct inventory *i, struct bytes partition, bool is_backup,
                            uint64_t *time, uint64_t *older)
@@ -143,7 +143,7 @@ static int check_partition(struct recover_copy *c, const struct inventory *i, st
 	if (code == DDB_EXIT_WINDOW && !i->has_format_1)
 		*time = 0;
 	if (code != 0 && code != DDB_EXIT_WINDOW)
-		return code;
+		return code == DDB_EXIT_REFUSED && i->has_format_1 ? 0 : code;
 	restore_plan_each_row(&plan, note_if_missing, &l);
 	if (*time == 0 || l.first == UINT64_MAX)
 		return 0;
