@@ -20,8 +20,8 @@ class Cluster:
     def ask(self, *words):
         return self.run(*words, quiet=True).rows()
 
-    def up(self):
-        self.run("ddb", "up", "-d", "--port", "0", "--replicas", "1", "--no-throttle")
+    def up(self, *options):
+        self.run("ddb", "up", "-d", "--port", "0", "--replicas", "1", "--no-throttle", *options)
         if self.id is None:
             self.id = re.search(r"^cluster (\w+)", (self.home / "cluster").read_text(), re.MULTILINE)[1]
             self.run("ddb", "config", "set", "archive-heartbeat", HEARTBEAT, quiet=True)
@@ -33,6 +33,9 @@ class Cluster:
         """The ARNs of those that are offered."""
         listed = self.ask("ddb", "backup", "--list", "--system", "--json")
         return [backup["BackupArn"] for backup in listed if backup["BackupStatus"] == "AVAILABLE"]
+
+    def users(self):
+        return {user["user"] for user in self.ask("ddb", "user", "list", "--json")}
 
     def recovery(self, table):
         return self.ask("ddb", "recovery", table, "--json")[0]["PointInTimeRecoveryDescription"]

@@ -42,6 +42,7 @@ class DisasterOperator(Operator):
 
     def step_copy(self):
         """Makes or renews the second copy."""
+        self.step_upgrade()
         place = self.mirror.place if self.mirror else self.new_place()
         deletions, how = self.chance(0.5), self.dice.choice(["running", "running", "pruned", "stopped"])
         self.counts[f"copies, {how}"] += 1
@@ -139,9 +140,12 @@ class DisasterOperator(Operator):
         backups = [self.archive.backups[arn] for arn in self.kept_backups()]
         older = [kit for kit in self.kits if not self.archive.keys <= kit.keys]
         useful = [kit for kit in older if any(backup.keys <= kit.keys for backup in backups)]
+        if older:
+            self.step_upgrade()  # in format 1, a kit must be able to read the definitions of all tables
         self.rehearse(self.archive, self.dice.choice(useful or older or self.kits))
 
     def step_rehearse_copy(self):
+        self.step_upgrade()
         archive, reference = self.any_copy()
         self.rehearse(archive, self.kits[-1] if self.chance(0.8) else self.dice.choice(self.kits), reference)
 
@@ -188,6 +192,7 @@ class DisasterOperator(Operator):
 
     def step_lose(self):
         """The cluster is lost, and its successor goes on."""
+        self.step_upgrade()
         self.stop()
         for table in self.history.live():
             table.lost = now()
@@ -221,7 +226,7 @@ class DisasterOperator(Operator):
             self.mirror = None
         whole = old.is_whole and old.has_whole_past
         keys = self.kits[-1].keys | {self.unique("key")} if self.kits[-1].keys else frozenset()
-        self.cluster, self.recovered = cluster, span.begin
+        self.cluster, self.recovered, self.users = cluster, span.begin, cluster.users()
         self.archive = Archive(old.place, cluster.id, {cluster.id}, old.predecessors + sorted(old.owned), keys,
                                dropped=old.dropped, foreign=old.foreign, has_whole_past=whole)
         for arn, backup in old.backups.items():

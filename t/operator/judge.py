@@ -137,6 +137,8 @@ class Judge:
         self.dropped_tables(archive, recovered, max([min(common, default=0), archive.flushed * is_current]))
         if is_current:
             self.stored_writes(archive, recovered)
+        if is_current and result.code == 0:
+            require(archive.users <= cluster.users(), f"some of these users are not recovered: {sorted(archive.users)}")
         if result.code == 0 and common:
             self.followed_tables(recovered, max(common))
         return recovered

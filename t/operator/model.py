@@ -88,6 +88,7 @@ class Archive:
     stored: dict = field(default_factory=dict)  # name: (table, time); the archive has the writes before that time
     dropped: dict = field(default_factory=dict)  # family: the time by which the archive has its drop
     flushed: int = 0  # when the last flush has ended
+    users: frozenset = frozenset()  # those that it is sure to have
     backups: dict = field(default_factory=dict)  # ARN: Backup
     foreign: dict = field(default_factory=dict)  # name: the text of a file that is not ddb's
     is_whole: bool = True  # it has every object of its newest manifest

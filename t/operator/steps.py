@@ -23,12 +23,14 @@ class Operator:
         self.counts = self.judge.counts
         self.archive, self.mirror = Archive(place), None
         self.clusters, self.cluster, self.kits = [], None, []
-        self.serial = 0
+        self.serial, self.users = 0, set()
+        self.has_manifest = True
         self.pruned = 0  # when the last prune has ended
         self.recovered = 0  # when the last recovery has begun
 
     def begin(self):
-        self.cluster = self.new_cluster()
+        self.has_manifest = self.chance(0.7)
+        self.cluster = self.new_cluster(*[] if self.has_manifest else ["--format-level", "10"])
         self.archive.cluster, self.archive.owned = self.cluster.id, {self.cluster.id}
         if self.chance(0.6):
             self.new_key()
@@ -48,10 +50,10 @@ class Operator:
         self.serial += 1
         return f"{prefix}{self.serial}"
 
-    def new_cluster(self):
+    def new_cluster(self, *options):
         self.clusters.append(Cluster(self.work / f"home{len(self.clusters) + 1}"))
         trace(f"    a new cluster in {self.clusters[-1].home}")
-        self.clusters[-1].up()
+        self.clusters[-1].up(*options)
         return self.clusters[-1]
 
     def any_table(self):
@@ -148,12 +150,22 @@ class Operator:
         for table in self.sample([table for table in self.history.live() if not table.recovery_since], 1):
             self.turn_recovery_on(table)
 
+    def step_recovery_off(self):
+        """The agent archives the table a last time, or else the next flush does."""
+        for table in self.sample([t for t in self.history.live() if t.recovery_since and t.name != MAIN], 1):
+            begin = now()
+            self.cluster.run("ddb", "recovery", table.name, "off")
+            table.recovery_since = None
+            self.step_flush()
+            self.note_stored(table, begin)
+
     def drop(self, table):
         known, begin = self.cluster.backups(), now()
         self.cluster.run("ddb", "drop", "--yes", table.name)
         table.dropped = Span(begin, now())
         self.archive.stored.pop(table.name, None)
-        self.archive.dropped[table.family] = table.dropped.end + (0 if table.recovery_since else DROP_NOTICED_US)
+        if self.has_manifest:  # an archive of format 1 may leave a drop open
+            self.archive.dropped[table.family] = table.dropped.end + (0 if table.recovery_since else DROP_NOTICED_US)
         if table.recovery_since:
             final = [arn for arn in self.cluster.backups() if arn not in known and f"/{table.name}/" in arn]
             require(len(final) == 1, f"{table.name} has left {len(final)} final backups")
@@ -260,7 +272,7 @@ class Operator:
 
     def note_flushed(self, time):
         self.archive.dropped = {family: min(noticed, now()) for family, noticed in self.archive.dropped.items()}
-        self.archive.flushed = now() + 1
+        self.archive.flushed, self.archive.users = now() + 1, frozenset(self.users)
         self.archive.stored |= {table.name: (table, time) for table in self.history.live() if self.is_followed(table)}
 
     def step_flush(self):
@@ -297,6 +309,19 @@ class Operator:
             if not self.archive.has_whole_past:
                 self.cluster.run("ddb-archive", "acknowledge", allowed=(0, 1), quiet=True)
         self.judge.healthy(self.cluster, acknowledge)
+
+    def step_upgrade(self):
+        """Only an archive with a manifest may be copied freely.  The first commit after the upgrade converts it."""
+        if not self.has_manifest:
+            self.run("ddb", "upgrade", "finish")
+            self.has_manifest = True
+            self.step_flush()
+            self.counts["upgrades"] += 1
+
+    def step_user(self):
+        name = self.unique("user")
+        self.cluster.run("ddb", "user", "create", name)
+        self.users.add(name)
 
     def step_take_over(self):
         for folder in self.sample(self.archive.predecessors, 1):

@@ -45,6 +45,7 @@ class Directory:
 
 
 class Bucket:
+    """Without a final slash, rclone takes a prefix in a versioned bucket of SeaweedFS for an object."""
     follows_all_tables = True
     COPY_STATUSES = (0, 1, 3, 4)  # objects have vanished meanwhile
 
@@ -68,15 +69,15 @@ class Bucket:
 
     def start_copy(self, target, deletions=True):
         verb = ["sync", "--delete-after"] if deletions else ["copy"]
-        return self.rclone(*verb, f"main:{self.path}", f"other:{target.path}")
+        return self.rclone(*verb, f"main:{self.path}/", f"other:{target.path}/")
 
     def copy_only(self, target, names):
-        self.rclone("copy", "--files-from=-", f"main:{self.path}", f"other:{target.path}",
+        self.rclone("copy", "--files-from=-", f"main:{self.path}/", f"other:{target.path}/",
                     stdin="\n".join(names)).wait()
 
     def names(self):
         """Oldest first."""
-        listing = self.rclone("lsf", "-R", "--files-only", "--format=tp", f"main:{self.path}", quiet=True).wait()
+        listing = self.rclone("lsf", "-R", "--files-only", "--format=tp", f"main:{self.path}/", quiet=True).wait()
         return [line.partition(";")[2] for line in sorted(listing.out.splitlines())]
 
     def put(self, name, text):
@@ -86,4 +87,4 @@ class Bucket:
         return self.rclone("cat", f"main:{self.path}/{name}", quiet=True).wait((0, 3)).out
 
     def remove(self, folder=""):
-        self.rclone("delete", f"main:{self.path}/{folder}", quiet=True).wait((0, 3))
+        self.rclone("delete", f"main:{Path(self.path, folder)}/", quiet=True).wait((0, 3))
