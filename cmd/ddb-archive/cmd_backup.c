@@ -77,7 +77,7 @@ static int put_fixed_time(struct archive *a, void *arg)
 static int fix_time(struct archive *a, struct job_state *r, const char *table, bool *due)
 {
 	struct fixing x = { r, { .edit = put_fixed_time, .arg = &x }, 0 };
-	int code = capture_table_with(a, table, attr_number(r->asked, "Table"), &x.p, &x.time);
+	int code = capture_table(a, table, attr_number(r->asked, "Table"), &x.p, &x.time);
 
 	if (code == 0) {
 		r->steps++;

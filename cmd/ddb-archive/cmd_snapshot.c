@@ -15,24 +15,22 @@ struct outdated {
 	int code; /* of the first table that failed; the others still get their snapshots */
 };
 
-/* Another host may have taken the snapshot since the objects were listed. */
-static int push_outdated(const struct outdated *all, struct push *p)
+/*
+ * Take snapshots of the partitions with outdated objects, unless another host has done so since those were listed.  For
+ * a table that the user has named, list them first, and also include each partition that has changed.
+ */
+static int snapshot_table(struct outdated *all, const char *name, bool is_named)
 {
-	for (struct chain *c = p->chain; c < p->chain + p->location.parts; c++)
-		for (size_t i = 0; i < all->n; i++)
-			c->due |= all->v[i].group == c->group && all->v[i].slot >= c->snapshot;
-	return push_run(all->a, p);
-}
-
-static int snapshot_table(struct outdated *all, const char *name)
-{
-	struct push p = { .snapshot = true };
+	struct push p = { .snapshot = is_named };
 	int code = push_begin(all->a, name, &p);
 
-	if (code == 0)
+	if (code == 0 && is_named)
 		code = key_outdated_find(all->a, p.location.table.id, &all->v, &all->n);
+	for (size_t k = 0; code == 0 && k < p.location.parts; k++)
+		for (size_t i = 0; i < all->n; i++)
+			p.chain[k].due |= all->v[i].group == p.chain[k].group && all->v[i].slot >= p.chain[k].snapshot;
 	if (code == 0)
-		code = push_outdated(all, &p);
+		code = push_run(all->a, &p);
 	push_end(&p);
 	return code;
 }
@@ -40,7 +38,6 @@ static int snapshot_table(struct outdated *all, const char *name)
 static int snapshot_if_outdated(void *arg, const char *name, uint64_t id)
 {
 	struct outdated *all = arg;
-	struct push p = { .snapshot = false };
 	size_t i = 0;
 	int lock, code;
 
@@ -49,10 +46,7 @@ static int snapshot_if_outdated(void *arg, const char *name, uint64_t id)
 	if (i == all->n)
 		return 0;
 	lock = push_lock(all->a, name);
-	code = push_begin(all->a, name, &p);
-	if (code == 0)
-		code = push_outdated(all, &p);
-	push_end(&p);
+	code = snapshot_table(all, name, false);
 	push_unlock(lock);
 	all->code = all->code == 0 ? code : all->code;
 	return 0;
@@ -94,7 +88,7 @@ int cmd_snapshot(int argc, char **argv)
 	code = timeline_enter(&a, &o);
 	reporter = code == 0 ? reporter_open(&a, (struct reporter_subject){ .shown = "snapshot" }) : NULL;
 	if (code == 0)
-		code = old_keys ? snapshot_outdated(&all) : snapshot_table(&all, argv[i]);
+		code = old_keys ? snapshot_outdated(&all) : snapshot_table(&all, argv[i], true);
 	free(all.v);
 	reporter_close(reporter);
 	timeline_close(&a);

@@ -296,7 +296,7 @@ static int find_source(struct export *e, const char *table, uint64_t *restorable
  */
 static int archive_last_writes(struct export *e, const char *table, uint64_t *restorable_time)
 {
-	struct push p;
+	struct push p = { .edit = NULL };
 	uint64_t time, id;
 	char *why;
 	int code;

@@ -13,7 +13,6 @@ static int take_snapshots(struct archive *a, struct push *p)
 {
 	int code;
 
-	progress_expect(2); /* a backup or an export reads the snapshots afterwards */
 	p->log_only = false;
 	code = push_stage(a, p);
 	p->log_only = true;
@@ -31,11 +30,8 @@ int capture_if_small(struct archive *a, const char *table, struct push *p)
 	is_small = lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) == 0;
 	for (size_t i = 0; i < p->location.parts && is_small; i++)
 		is_small = snapshot_is_small(&(struct push_part){ a, p, &p->location.part[i], .c = NULL });
-	if (is_small) {
-		p->log_only = false;
-		code = push_stage(a, p);
-		p->log_only = true;
-	}
+	if (is_small)
+		code = take_snapshots(a, p);
 	push_unlock(lock);
 	return code;
 }
@@ -61,9 +57,11 @@ static int stage_snapshots(struct archive *a, const char *table, struct push *p,
 		}
 		code = push_reload(a, p);
 		if (code == 0 && !(is_free && push_earliest(p) == UINT64_MAX))
-			code = push_stage(a, p); /* only this shows that a child has inherited a gap */
-		if (code == 0 && is_free && push_earliest(p) == UINT64_MAX)
+			code = push_stage(a, p); /* only this shows that a child needs a snapshot of its own */
+		if (code == 0 && is_free && push_earliest(p) == UINT64_MAX) {
+			progress_expect(2); /* a backup or an export reads the snapshots afterwards */
 			code = take_snapshots(a, p);
+		}
 	}
 	return code;
 }
@@ -78,7 +76,7 @@ int capture_snapshots(struct archive *a, const char *table, struct push *p)
 	return code;
 }
 
-int capture_table_with(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time)
+int capture_table(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time)
 {
 	int lock = -1, code = push_begin(a, table, p);
 
@@ -94,10 +92,4 @@ int capture_table_with(struct archive *a, const char *table, uint64_t id, struct
 		code = push_finalize(a, p, time);
 	push_unlock(lock);
 	return code;
-}
-
-int capture_table(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time)
-{
-	*p = (struct push){ .edit = NULL };
-	return capture_table_with(a, table, id, p, time);
 }

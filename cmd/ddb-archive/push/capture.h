@@ -17,10 +17,9 @@ int capture_if_small(struct archive *a, const char *table, struct push *p);
 int capture_snapshots(struct archive *a, const char *table, struct push *p);
 /*
  * Begin p, archive the log and those snapshots, and commit a final *time after all acknowledged writes.  id: the
- * table's, or 0 for any.  DDB_EXIT_NEGATIVE also if the table is gone.
+ * table's, or 0 for any.  DDB_EXIT_NEGATIVE also if the table is gone.  p must be zeroed but for its `edit`, which
+ * shares that commit, and may read *time and p.
  */
 int capture_table(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time);
-/* The same for a p that is zeroed but for its `edit`, which shares that commit, and may read *time and p. */
-int capture_table_with(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time);
 
 #endif

@@ -42,7 +42,6 @@ static void push_table(struct archive *own, struct round_table *t, void *arg)
 {
 	struct follow *f = arg;
 
-	t->p.confirmed = 0;
 	if (must_stop(f))
 		return;
 	round_push(&f->round, own, t, f->newest);
@@ -55,18 +54,19 @@ static void snapshot_if_small(struct archive *own, struct round_table *t, void *
 {
 	struct follow *f = arg;
 
-	if (!t->begun || t->code != 0 || t->confirmed || must_stop(f) || clock_ms() >= f->due_ms)
+	if (t->p.chain == NULL || t->code != 0 || t->p.confirmed > 0 || must_stop(f) || clock_ms() >= f->due_ms)
 		return;
 	round_note(t, capture_if_small(own, t->name, &t->p));
-	if (t->confirmed)
+	if (t->p.confirmed > 0)
 		follow_lease_extend(&f->lease, own);
 }
 
 static bool has_failing_table(const struct follow *f)
 {
 	for (const struct round_table *t = f->round.tables; t != NULL; t = t->hh.next)
-		if (t->code != 0 || (!t->confirmed && clock_ms() >= MAX(t->confirmed_ms, f->snapshots.succeeded_ms) +
-		                                                            HEALTH_PIPE_STILL_MS))
+		if (t->code != 0 ||
+		    (t->p.confirmed == 0 &&
+		     clock_ms() >= MAX(t->confirmed_ms, f->snapshots.succeeded_ms) + HEALTH_PIPE_STILL_MS))
 			return true;
 	return false;
 }
@@ -96,7 +96,7 @@ static void run_round(struct follow *f)
 static void stand_by(struct follow *f)
 {
 	for (struct round_table *t = f->round.tables; t != NULL; t = t->hh.next)
-		round_forget(t);
+		push_end(&t->p);
 	push_note_progress(&f->progress_ms);
 	follow_report_health(NULL, 0);
 	settings_archive_note_reach(f->a->home, 0);

@@ -32,7 +32,7 @@ static struct follow_snapshots_child *place_for(struct follow_snapshots *s, cons
 	for (size_t i = 0; i < FOLLOW_SNAPSHOTS_MAX; i++) {
 		if (s->child[i].process.pid != 0 && s->child[i].table == t->id)
 			return NULL;
-		if (s->child[i].process.pid == 0 && (!t->confirmed || i < ROUTINE_MAX))
+		if (s->child[i].process.pid == 0 && (t->p.confirmed == 0 || i < ROUTINE_MAX))
 			place = &s->child[i];
 	}
 	return place;
@@ -48,7 +48,7 @@ bool follow_snapshots_start(struct follow_snapshots *s, struct round *r)
 		struct follow_snapshots_child *c;
 
 		t = t != NULL && t->hh.next != NULL ? t->hh.next : r->tables;
-		if (t->begun && t->p.due && (c = place_for(s, t)) != NULL) {
+		if (t->p.chain != NULL && t->p.due && (c = place_for(s, t)) != NULL) {
 			start(c, t, s->options);
 			s->last = t->id;
 		}
@@ -70,7 +70,7 @@ bool follow_snapshots_reap(struct follow_snapshots *s, struct round *r)
 		succeeded |= c->process.status == 0;
 		t = round_find(r, c->table);
 		if (t != NULL)
-			round_forget(t);
+			push_end(&t->p);
 	}
 	if (succeeded)
 		s->succeeded_ms = clock_ms();

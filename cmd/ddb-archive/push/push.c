@@ -25,7 +25,6 @@
 #define SPLIT_MS 30000              /* time for memds to learn of a split */
 #define LAG_US 10000000u            /* how far a partition may lag until the next push_run */
 #define PROGRESS_MS 1000            /* at most so often the agent is told */
-#define ATTEMPTS_MAX 8              /* each is wasted only if another process has changed the table's archive */
 
 /* --- the state ---------------------------------------------------------------------------------------------------- */
 
@@ -338,7 +337,7 @@ int push_stage(struct archive *a, struct push *p)
 	while ((code = stage_once(a, p)) == SNAPSHOT_SPLIT || code == CHAIN_OUTDATED) {
 		if (code == CHAIN_OUTDATED) {
 			p->outcome = code;
-			if (++attempts == ATTEMPTS_MAX)
+			if (++attempts == PUSH_ATTEMPTS_MAX)
 				return keeps_changing(a, p);
 			continue;
 		}
@@ -410,25 +409,19 @@ static int stage_final(struct archive *a, struct push *p, uint64_t *time)
 	return code;
 }
 
-static int stage_all(struct archive *a, struct push *p, uint64_t *time)
-{
-	(void)time;
-	return push_stage(a, p);
-}
-
 /* --- whole pushes ------------------------------------------------------------------------------------------------- */
 
-/* If one partition fails, the work on the others is committed all the same. */
+/* stage: NULL for push_stage.  If one partition fails, the work on the others is committed all the same. */
 static int stage_and_commit(struct archive *a, struct push *p,
                             int (*stage)(struct archive *, struct push *, uint64_t *), uint64_t *time)
 {
 	uint64_t asked = *time;
 
-	for (unsigned i = 0; i < ATTEMPTS_MAX; i++) {
+	for (unsigned i = 0; i < PUSH_ATTEMPTS_MAX; i++) {
 		int code;
 
 		*time = asked;
-		code = stage(a, p, time);
+		code = stage != NULL ? stage(a, p, time) : push_stage(a, p);
 		if (code != 0) {
 			p->confirmed = 0;
 			if (push_has_staged(p) && p->outcome == 0)
@@ -446,7 +439,7 @@ static int stage_and_commit(struct archive *a, struct push *p,
 
 int push_run(struct archive *a, struct push *p)
 {
-	return stage_and_commit(a, p, stage_all, &(uint64_t){ 0 });
+	return stage_and_commit(a, p, NULL, &(uint64_t){ 0 });
 }
 
 int push_present(struct archive *a, struct push *p, uint64_t *time)

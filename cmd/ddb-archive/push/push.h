@@ -16,6 +16,7 @@
 #define PUSH_AT_ONCE 32              /* tables, or partitions with little to archive */
 #define PUSH_LARGE_AT_ONCE 4         /* partitions that may each hold a full object in memory */
 #define PUSH_LARGE_BYTES (12u << 20) /* that one of those usually holds */
+#define PUSH_ATTEMPTS_MAX 8          /* each is wasted only if another process has changed the table's archive */
 
 struct push { /* may be run repeatedly */
 	struct location location;

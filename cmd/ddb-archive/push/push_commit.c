@@ -137,7 +137,6 @@ struct push_commit {
 	const struct resolve *proof;
 	int (*edit)(struct archive *a, void *arg);
 	void *arg;
-	bool needs_all;       /* the edit runs only if all tables are entered */
 	struct coverage *row; /* for each table, as the last attempt has left it */
 };
 
@@ -214,7 +213,7 @@ static int edit_tables(struct archive *a, void *arg)
 	}
 	if (code == 0 && c->proof != NULL)
 		code = resolve_enter(a, c->proof);
-	return code == 0 && c->edit != NULL && (has_all || !c->needs_all) ? c->edit(a, c->arg) : code;
+	return code == 0 && c->edit != NULL && (has_all || c->proof->across) ? c->edit(a, c->arg) : code;
 }
 
 static void settle_table(struct archive *a, struct push *p, const struct coverage *row)
@@ -229,29 +228,21 @@ static void settle_table(struct archive *a, struct push *p, const struct coverag
 	push_ahead_settle(a, p);
 }
 
-static int commit_tables(struct archive *a, struct push_commit *c)
-{
-	int code;
-
-	c->row = mem_new((c->n + 1) * sizeof *c->row);
-	code = folder_commit(a, edit_tables, c);
-	for (size_t i = 0; i < c->n; i++) {
-		struct push *p = c->v[i];
-
-		p->outcome = code != 0 ? code : p->outcome;
-		if (p->outcome == 0)
-			settle_table(a, p, &c->row[i]);
-		else
-			p->confirmed = 0;
-	}
-	tables_free(c->row, c->n);
-	return code;
-}
-
 int push_commit_all(struct archive *a, struct push *const *v, size_t n, const struct resolve *proof,
                     int (*edit)(struct archive *a, void *arg), void *arg)
 {
-	return commit_tables(a, &(struct push_commit){ v, n, proof, edit, arg, .needs_all = false });
+	struct push_commit c = { v, n, proof, edit, arg, mem_new((n + 1) * sizeof *c.row) };
+	int code = folder_commit(a, edit_tables, &c);
+
+	for (size_t i = 0; i < n; i++) {
+		v[i]->outcome = code != 0 ? code : v[i]->outcome;
+		if (v[i]->outcome == 0)
+			settle_table(a, v[i], &c.row[i]);
+		else
+			v[i]->confirmed = 0;
+	}
+	tables_free(c.row, n);
+	return code;
 }
 
 int push_commit(struct archive *a, struct push *p, int (*edit)(struct archive *a, void *arg), void *arg)
@@ -260,7 +251,7 @@ int push_commit(struct archive *a, struct push *p, int (*edit)(struct archive *a
 	int code = is_done(p) ? resolve_prove(a, &proof) : 0;
 
 	if (code == 0)
-		code = commit_tables(a, &(struct push_commit){ &p, 1, &proof, edit, arg, .needs_all = true });
+		code = push_commit_all(a, &p, 1, &proof, edit, arg);
 	resolve_fini(&proof);
 	return code != 0 ? code : p->outcome;
 }

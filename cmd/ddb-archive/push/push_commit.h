@@ -11,7 +11,7 @@
 
 /*
  * Commit the chains of several tables, their definitions and confirmed times, the proof, and a further edit, which may
- * be NULL.  Each table gets its own `outcome`; if that is not 0, nothing was entered for it.
+ * be NULL.  Each table gets its own `outcome`; if that is not 0, nothing was entered for it.  An edit needs a proof.
  */
 int push_commit_all(struct archive *a, struct push *const *v, size_t n, const struct resolve *proof,
                     int (*edit)(struct archive *a, void *arg), void *arg);

@@ -20,16 +20,9 @@ void round_init(struct round *r, struct archive *a)
 	sem_init(&r->large, 0, PUSH_LARGE_AT_ONCE);
 }
 
-void round_forget(struct round_table *t)
-{
-	if (t->begun)
-		push_end(&t->p);
-	t->begun = false;
-}
-
 static void remove_table(struct round *r, struct round_table *t)
 {
-	round_forget(t);
+	push_end(&t->p);
 	HASH_DEL(r->tables, t);
 	free(t->name);
 	free(t);
@@ -73,8 +66,10 @@ static int list_tables(struct round *r)
 	struct round_table *t, *next;
 	int code;
 
-	for (t = r->tables; t != NULL; t = t->hh.next)
-		t->listed = t->confirmed = false;
+	for (t = r->tables; t != NULL; t = t->hh.next) {
+		t->listed = false;
+		t->p.confirmed = 0;
+	}
 	code = r->progress_ms != NULL ? control_plane_follow(r->a, list_table, r)
 	                              : control_plane_followed_tables(r->a, list_table, r);
 	HASH_ITER(hh, r->tables, t, next)
@@ -136,12 +131,11 @@ static int begin_table(struct round *r, struct archive *own, struct round_table 
 	t->p.large = &r->large;
 	t->p.progress_ms = r->progress_ms;
 	code = push_begin(own, t->name, &t->p);
-	t->begun = code == 0 && t->p.location.table.id == t->id;
-	if (!t->begun)
+	if (code == 0 && t->p.location.table.id != t->id)
+		code = archive_error(own, DDB_EXIT_NEGATIVE, "table %s was deleted and created again", t->name);
+	if (code != 0)
 		push_end(&t->p);
-	if (code != 0 || t->begun)
-		return code;
-	return archive_error(own, DDB_EXIT_NEGATIVE, "table %s was deleted and created again", t->name);
+	return code;
 }
 
 void round_push(struct round *r, struct archive *own, struct round_table *t, uint64_t wanted)
@@ -150,7 +144,7 @@ void round_push(struct round *r, struct archive *own, struct round_table *t, uin
 
 	if (t->failures == 0)
 		t->failing_ms = clock_ms();
-	code = t->begun ? 0 : begin_table(r, own, t);
+	code = t->p.chain != NULL ? 0 : begin_table(r, own, t);
 	t->p.wanted = wanted;
 	round_note(t, code == 0 ? push_stage(own, &t->p) : code);
 }
@@ -161,7 +155,6 @@ void round_note(struct round_table *t, int code)
 	t->failures += code != 0;
 	if (code != 0)
 		t->p.confirmed = 0;
-	t->confirmed = t->p.confirmed > 0;
 }
 
 uint64_t round_newest(const struct round *r)
@@ -169,7 +162,7 @@ uint64_t round_newest(const struct round *r)
 	uint64_t time = 0;
 
 	for (const struct round_table *t = r->tables; t != NULL; t = t->hh.next)
-		if (t->begun)
+		if (t->p.chain != NULL)
 			time = MAX(time, push_newest(&t->p));
 	return time;
 }
@@ -186,13 +179,13 @@ static int enter_the_rest(struct archive *a, void *arg)
 
 static void note_outcome(struct round_table *t)
 {
-	if (t->code == 0 && t->begun)
+	if (t->code == 0 && t->p.chain != NULL)
 		round_note(t, t->p.outcome == CHAIN_OUTDATED ? 0 : t->p.outcome);
 	if (t->code != 0)
-		round_forget(t); /* the table may be gone, or have other partitions */
+		push_end(&t->p); /* the table may be gone, or have other partitions */
 	else if (t->p.outcome == 0)
 		t->failures = 0;
-	if (t->confirmed)
+	if (t->p.confirmed > 0)
 		t->confirmed_ms = clock_ms();
 }
 
@@ -205,7 +198,7 @@ int round_commit(struct round *r)
 	int code;
 
 	for (struct round_table *t = r->tables; t != NULL; t = t->hh.next) {
-		struct push *p = t->begun && t->p.outcome == 0 ? &t->p : NULL;
+		struct push *p = t->p.chain != NULL && t->p.outcome == 0 ? &t->p : NULL;
 
 		if (p != NULL && (p->confirmed > 0 || p->due || push_has_staged(p)))
 			MEM_PUSH(v, n, p);

@@ -16,11 +16,9 @@ struct round_table {
 	UT_hash_handle hh;
 	uint64_t id;
 	char *name;
-	struct push p;
-	bool begun;            /* p is initialized */
+	struct push p;         /* without chains until round_push; after push_end they are loaded again */
 	bool listed;           /* it exists and is followed; a caller that knows better clears this */
 	int code;              /* of the last step */
-	bool confirmed;        /* by all its leaders, since round_begin */
 	unsigned failures;     /* consecutive failed steps */
 	uint64_t failing_ms;   /* when the first of them began */
 	uint64_t confirmed_ms; /* when it was last confirmed, or first listed */
@@ -50,10 +48,9 @@ void round_each(struct round *r, size_t at_once, void (*step)(struct archive *ow
 /* For steps.  The result is in t->code. */
 void round_push(struct round *r, struct archive *own, struct round_table *t, uint64_t wanted); /* stage its log */
 void round_note(struct round_table *t, int code); /* the result of another use of t->p */
-void round_forget(struct round_table *t);         /* its chains have changed, and are to be read again */
 
 uint64_t round_newest(const struct round *r); /* the time of the latest entry of all tables */
-/* Commit all that is staged, with a proof across the tables.  Each table's code and `confirmed` tell how it fared. */
+/* Commit all that is staged, with a proof across the tables.  Each table's code and p.confirmed tell how it fared. */
 int round_commit(struct round *r);
 int round_resolve_once(struct archive *a); /* only that proof, for a process that runs no rounds */
 

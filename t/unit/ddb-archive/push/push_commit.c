@@ -60,7 +60,7 @@ TEST(the_first_backup_of_a_table_takes_one_commit_with_its_record_and_no_object_
 	before = commits();
 	fake[0].wall = fake[1].wall = NOW + 1000;
 	p = (struct push){ .edit = enter_record, .arg = &time };
-	CHECK_INT(capture_table_with(&bench, "t", TABLE, &p, &time), 0);
+	CHECK_INT(capture_table(&bench, "t", TABLE, &p, &time), 0);
 	CHECK_INT(commits(), before + 1);
 	CHECK_STR(keys_of(FORMAT_LEVEL_MANIFEST, "state/r"), "ecord");
 	check_unbroken(3);

@@ -56,7 +56,7 @@ static struct coverage first_round(uint64_t on, bool confirms)
 	if (r.tables != NULL)
 		round_push(&r, &bench, r.tables, 0);
 	CHECK_INT(round_commit(&r), 0);
-	CHECK(r.tables == NULL || (r.tables->code == 0 && r.tables->confirmed == confirms));
+	CHECK(r.tables == NULL || (r.tables->code == 0 && (r.tables->p.confirmed > 0) == confirms));
 	round_fini(&r);
 	return *row_of_table();
 }
