@@ -248,6 +248,7 @@ int judge_restore(struct archive *a, const struct pitr *p, const struct model_ta
 void judge_site(struct site *s);
 void judge_release(struct site *s, const struct model_table *t, const struct partition *p);
 void judge_owners(void);
+void judge_notices(const struct site *s);
 void judge_present(struct site *s);
 void judge_garbage(struct site *s);
 

@@ -3,6 +3,7 @@
 #include "data/attr.h"
 #include "folder/commit.h"
 #include "folder/folder.h"
+#include "folder/last_commit.h"
 #include "folder/rows.h"
 #include "folder/tables.h"
 #include "format/backup.h"
@@ -274,6 +275,19 @@ void judge_owners(void)
 		for (const struct site *other = world.site; other < s; other++)
 			if (s->is_up && other->is_up && strcmp(s->judged, other->judged) == 0)
 				world_fail("owner: the sites %u and %u both archive to %s", other->number, s->number, s->judged);
+}
+
+void judge_notices(const struct site *s)
+{
+	for (unsigned host = 0; host < HOSTS && world.sites == 1 && world.damaged == 0; host++) {
+		struct archive a;
+
+		if (archive_open(&a, &(struct archive_options){ .home = s->home[host] }) != 0)
+			world_fail("setup: the judge cannot open the home of host %u", host);
+		if (last_commit_lost_at(&a) > 0)
+			world_fail("alarm: host %u reports that the archive has vanished", host);
+		archive_close(&a);
+	}
 }
 
 void judge_present(struct site *s)

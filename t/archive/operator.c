@@ -564,6 +564,7 @@ static void archive_everything(struct site *s)
 void operator_finish(void)
 {
 	end_faults();
+	judge_notices(world.site);
 	world.is_calm = true;
 	if (vanish_end()) {
 		must_succeed(start_verification(world.site, true));
