@@ -159,7 +159,10 @@ static uint64_t next_snapshot(const struct inventory_group *g, uint64_t time)
 	return COVERAGE_OPEN;
 }
 
-/* Go back from snapshot to snapshot.  If the times of consecutive snapshots are lost, they become one range. */
+/*
+ * Go back from snapshot to snapshot; those of a child are at first its parent's.  If the times of consecutive snapshots
+ * are lost, they become one range.
+ */
 static int check_period(struct loss *l, const struct inventory_group *g, struct bytes partition,
                         struct coverage_period period, struct coverage *out)
 {
@@ -185,7 +188,7 @@ static int check_period(struct loss *l, const struct inventory_group *g, struct 
 		if (lost.to > 0 && lost.from != time)
 			coverage_exclude(out, &lost);
 		if (lost.to == 0 || lost.from != time)
-			lost.to = next_snapshot(g, time);
+			lost.to = time < period.to ? time + 1 : next_snapshot(g, time);
 		lost.from = first - 1;
 		memcpy(lost.why, l->why, sizeof lost.why);
 	}
@@ -231,7 +234,8 @@ int loss_of_times(struct loss *l, struct coverage *out)
 		for (size_t k = 0; k < n && g != NULL && code == 0; k++) {
 			struct coverage_period p = period[k];
 
-			if (p.to == c->time && coverage_range_at(c, COVERAGE_GAP, c->time + 1) == NULL)
+			if (p.to == c->time && c->dropped == 0 &&
+			    coverage_range_at(c, COVERAGE_GAP, c->time + 1) == NULL)
 				p.to = MAX(p.to, newest_time(g));
 			code = check_period(l, g, v.body, p, out);
 		}

@@ -281,6 +281,39 @@ TEST(rows_that_do_not_suffice_are_a_loss)
 	bench_close();
 }
 
+TEST(the_loss_of_a_child_ends_at_the_next_snapshot_of_its_parent)
+{
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_definition(BYTES_NONE, &(struct lineage){ 8, 7, 12000, 12, 0 });
+	put_snapshot(1, 500, "a", 1);
+	put_slots(1, 6);
+	put_snapshot(7, 6500, "a", 6);
+	put_slots(7, 12);
+	bench_group = 8;
+	put_slots(13, 15);
+	put_snapshot(16, 15500, NULL, 0);
+	bench_group = 7;
+	put_coverage((struct coverage){ .floor = 500, .time = 16000, .slots = 13 + 16 });
+	bench_spoil(PART(1), true);
+	CHECK(check(NONE) > 0);
+	CHECK_STR(lost_times(), "499-6500 499-6500 ");
+	bench_close();
+}
+
+/* It will never have them.  The hole stems from an archive that has vanished and come back. */
+TEST(times_after_the_last_one_of_a_dropped_table_are_no_loss)
+{
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	begin_table();
+	put_slots(1, 3);
+	put_gap(4, 4, 3500);
+	put_snapshot(10, 9500, "a", 9);
+	put_coverage((struct coverage){ .floor = 500, .time = 3500, .slots = 4 + 1, .dropped = 10000 });
+	CHECK_INT(check(ALL), 0);
+	CHECK_STR(lost_times(), "");
+	bench_close();
+}
+
 /* Two writers began at once, and the one that began at slot 2 ended early. */
 TEST(slots_in_an_overlapping_segment_are_not_missed)
 {
@@ -618,6 +651,7 @@ CHECK_MAIN(X(a_backup_is_read_again_if_a_check_has_found_damage_since_its_readin
 	X(every_time_that_is_still_offered_restores_whichever_two_objects_are_damaged) X(a_range_is_open_until_a_new_snapshot)
 	X(the_newest_segment_is_missed) X(damage_that_only_reading_shows_is_remembered) X(shares_read_each_object_once)
 	X(an_object_that_nothing_needs_is_no_alarm) X(only_a_further_loss_is_reported_after_an_acknowledgement)
+	X(the_loss_of_a_child_ends_at_the_next_snapshot_of_its_parent) X(times_after_the_last_one_of_a_dropped_table_are_no_loss)
 	X(rows_that_do_not_suffice_are_a_loss) X(slots_in_an_overlapping_segment_are_not_missed)
 	X(a_check_that_only_reads_records_nothing) X(converted_rows_get_their_heads_and_checksums)
 	X(the_loss_of_a_predecessors_backup_is_recorded_in_the_own_folder) X(a_page_with_one_bad_copy_is_written_again)
