@@ -24,18 +24,18 @@
 #include "timeline/timeline.h"
 #include "verify/verify.h"
 
-/* Returns DDB_EXIT_NEGATIVE, without logging, if this cluster has no such table. */
-static int describe(struct archive *own, const char *name, struct buf *answer, struct table *out)
+/* Returns DDB_EXIT_NEGATIVE, without logging, if this cluster has no such table.  Call table_fini in either case. */
+static int describe(struct archive *own, const char *name, struct table *out)
 {
+	struct buf answer = { 0 };
 	struct msg_admin_done m;
-	enum result r = rpc_admin_ask(own->link, &own->cluster, admin_describe(bytes_str(name)), answer, &m);
+	enum result r = rpc_admin_ask(own->link, &own->cluster, admin_describe(bytes_str(name)), &answer, &m);
+	bool ok = table_init(out, r == RESULT_OK ? m.body : ITEM_EMPTY);
 
-	if (r == RESULT_OK && table_init(out, m.body))
-		return 0;
-	if (r == RESULT_NO_TABLE)
-		return DDB_EXIT_NEGATIVE;
-	log_err("table %s: the cluster does not answer", name);
-	return DDB_EXIT_UNAVAILABLE;
+	buf_fini(&answer);
+	if (ok || r == RESULT_NO_TABLE)
+		return ok ? 0 : DDB_EXIT_NEGATIVE;
+	return archive_error(own, DDB_EXIT_UNAVAILABLE, "table %s: the cluster does not answer", name);
 }
 
 static struct predecessor_origin origin_of(uint64_t table, const struct archive *old, uint64_t from)
@@ -48,18 +48,12 @@ static struct predecessor_origin origin_of(uint64_t table, const struct archive 
 
 int adopt_table(struct archive *own, const struct archive *old, uint64_t from, const char *name)
 {
-	struct buf answer = { 0 };
 	struct table t;
-	int code = describe(own, name, &answer, &t);
+	int code = describe(own, name, &t);
+	struct predecessor_origin o = origin_of(t.id, old, from);
 
-	if (code == 0) {
-		struct predecessor_origin o = origin_of(t.id, old, from);
-
-		code = predecessor_link_table(own, &o);
-		table_fini(&t);
-	}
-	buf_fini(&answer);
-	return code;
+	table_fini(&t);
+	return code == 0 ? predecessor_link_table(own, &o) : code;
 }
 
 /* When point-in-time recovery was turned on. */
@@ -117,8 +111,8 @@ static int commit_adoption(struct archive *own, struct adoption *x)
 		archive_event(own, bytes_str(event));
 		log_mute(false);
 		free(event);
-		verify_predecessors(own,
-		                    &(struct verify){ .is_silent = true }); /* a copy may lack objects of backups */
+		/* A copy may lack objects of backups. */
+		verify_predecessors(own, &(struct verify){ .is_silent = true });
 	}
 	if (code == 0) {
 		key_usage_forget(own);
@@ -129,7 +123,6 @@ static int commit_adoption(struct archive *own, struct adoption *x)
 
 static int find_continued(struct archive *own, struct adoption *x)
 {
-	struct buf answer = { 0 };
 	struct inventory *all;
 	size_t n;
 	int code = inventory_list(x->old, &all, &n);
@@ -137,7 +130,7 @@ static int find_continued(struct archive *own, struct adoption *x)
 	for (const struct inventory *i = all; i < all + n && code == 0; i++) {
 		struct table t;
 
-		if (i->definition.n > 0 && (code = describe(own, i->name, &answer, &t)) == 0) {
+		if (i->definition.n > 0 && (code = describe(own, i->name, &t)) == 0) {
 			if (continues(&t, i->definition))
 				MEM_PUSH(x->origin, x->origins, origin_of(t.id, x->old, i->table));
 			table_fini(&t);
@@ -145,7 +138,6 @@ static int find_continued(struct archive *own, struct adoption *x)
 		code = code == DDB_EXIT_NEGATIVE ? 0 : code;
 	}
 	inventory_free(all, n);
-	buf_fini(&answer);
 	return code;
 }
 
