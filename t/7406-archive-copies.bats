@@ -173,6 +173,24 @@ last_inherited() { # TABLE
 	assert_equal "$(ids east) / $(ids west)" '1 / 1'
 }
 
+@test "copy: a table without a complete state comes from the cluster from which it was recovered" {
+	local middle
+	two_states
+	new_cluster b "$TEMP/repo"
+	ddb-archive recover
+	put_both 3
+	ddb-archive push east west
+	ddb down
+	middle=$(sed -n 's/^cluster //p' "$DDB_HOME/cluster")
+	copy_all
+	find "$(find "$TEMP/copy/$middle/t" -mindepth 1 -maxdepth 1 | sort | tail -n 1)" -type f -delete
+	new_cluster c
+	recover_copy 3
+	assert_regex "$stderr" "table west: the lost cluster has left no complete state of it, so it comes from .* $OLD"
+	assert_equal "$(column table) $(column result)" 'west,east recovered in part,recovered'
+	assert_equal "$(ids east) / $(ids west)" '1 2 3 / 1 2'
+}
+
 # bats test_tags=long
 @test "copy: a cluster with another key in the same repository hinders no recovery" {
 	two_states

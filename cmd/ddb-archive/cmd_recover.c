@@ -125,15 +125,17 @@ static int make_plan(struct recover *r)
 	char attempted[PREDECESSOR_ID_DIGITS + 1] = "";
 	int code = recover_copy_open(&r->copy, &r->old);
 
-	if (code == 0 && !r->no_tables)
-		code = recover_read(&r->old, &r->plan, attempted);
+	do {
+		if (code == 0 && !r->no_tables)
+			code = recover_read(&r->old, &r->plan, attempted);
+		if (code == 0)
+			code = fit_to_copies(r);
+	} while (code == 0 && recover_plan_retry(&r->plan));
 	if (code == 0 && r->plan.names_n == 0)
 		code = read_access(r, attempted);
 	if (code == 0 && r->plan.n == 0 && r->access.version == 0)
 		code = archive_error(&r->old, DDB_EXIT_NEGATIVE, "the repository has no %s of cluster %s",
 		                     r->no_tables ? "users, roles or keys" : "table", r->old.id);
-	if (code == 0)
-		code = fit_to_copies(r);
 	if (code == 0)
 		warn_of_intact_tables(&r->plan);
 	for (size_t i = 0; i < r->plan.n && code == 0; i++)
@@ -251,10 +253,10 @@ static void warn_of_time(const struct recover *r, const struct recover_plan_tabl
 	if (s->time < r->plan.time && r->plan.time < s->coverage.time && !s->is_cut)
 		log_warn("table %s: that time lies in a gap of its archive, so an earlier one is taken", s->name);
 	if (strcmp(s->cluster, r->old.id) != 0)
-		log_warn("table %s: the lost cluster never archived it%s, so it comes from the archive of cluster %s, "
-		         "and "
-		         "lacks all later writes",
-		         s->name, r->plan.time > 0 ? " by that time" : "", s->cluster);
+		log_warn("table %s: the lost cluster %s%s, so it comes from the archive of cluster %s, and lacks all "
+		         "later writes",
+		         s->name, s->is_cut ? "has left no complete state of it" : "never archived it",
+		         r->plan.time > 0 ? " by that time" : "", s->cluster);
 	if (s->recovery && s->coverage.dropped == 0 && !s->earlier && s->common != UINT64_MAX &&
 	    s->how != RECOVER_PLAN_COMMON_TIME && !r->plan.apart)
 		log_warn("table %s does not have the common time, so its transactions with other tables may be torn",

@@ -257,6 +257,26 @@ void recover_plan_make(struct recover_plan *p)
 		choose_name(p, &p->v[i]);
 }
 
+bool recover_plan_is_hopeless(const struct recover_plan *p, const struct recover_plan_table *s)
+{
+	for (const struct recover_plan_table *o = p->hopeless; o < p->hopeless + p->hopeless_n; o++)
+		if (o->coverage.table == s->coverage.table && strcmp(o->cluster, s->cluster) == 0)
+			return true;
+	return false;
+}
+
+bool recover_plan_retry(struct recover_plan *p)
+{
+	size_t known = p->hopeless_n;
+
+	for (const struct recover_plan_table *s = p->v; s < p->v + p->n; s++)
+		if (s->how == RECOVER_PLAN_NONE && s->is_cut && s->has_origin && !recover_plan_is_hopeless(p, s))
+			MEM_PUSH(p->hopeless, p->hopeless_n, *s);
+	while (p->hopeless_n > known && p->n > 0)
+		recover_plan_table_fini(&p->v[--p->n]);
+	return p->hopeless_n > known;
+}
+
 void recover_plan_table_fini(struct recover_plan_table *s)
 {
 	free(s->name);
@@ -270,4 +290,5 @@ void recover_plan_fini(struct recover_plan *p)
 	for (size_t i = 0; i < p->n; i++)
 		recover_plan_table_fini(&p->v[i]);
 	free(p->v);
+	free(p->hopeless);
 }

@@ -40,9 +40,9 @@ struct recover_plan_table { /* times are microseconds since 1970 */
 	bool by_id;     /* it was asked for as NAME-ID */
 
 	/* For recover_read.c.  A recovered table that its cluster never archived has only an origin. */
-	struct recover_plan_table *origin; /* the table of a predecessor that it continues */
+	struct recover_plan_table *origin; /* the table that it continues; valid only there */
 	uint64_t fork_end;                 /* when it forked from that one; UINT64_MAX: it was recovered or rescued */
-	bool is_archived, is_continued, is_taken;
+	bool is_archived, has_origin, is_continued, is_taken;
 
 	/* Set by recover_plan_make: */
 	enum recover_plan_source how;
@@ -70,6 +70,9 @@ struct recover_plan {
 
 	struct recover_plan_table *v; /* folder by folder, and in each by id; the oldest come first */
 	size_t n;
+	struct recover_plan_table
+		*hopeless; /* of these, only the cluster and the id are valid; see recover_plan_retry */
+	size_t hopeless_n;
 	bool incomplete; /* something is missing or left out, and that has been logged */
 };
 
@@ -95,6 +98,13 @@ uint64_t recover_plan_backup(const struct recover_plan_table *s, uint64_t time);
 void recover_plan_exclude(struct recover_plan_table *s, uint64_t good);
 /* The restore to s->time has failed: choose the newest earlier backup.  Returns false if there is none. */
 bool recover_plan_fall_back(struct recover_plan_table *s);
+
+/*
+ * If a table has no complete state, one that it continues may have.  Then this adds it to p->hopeless, removes all
+ * tables from the plan, and returns true, so that the caller reads them again.
+ */
+bool recover_plan_retry(struct recover_plan *p);
+bool recover_plan_is_hopeless(const struct recover_plan *p, const struct recover_plan_table *s);
 
 void recover_plan_table_fini(struct recover_plan_table *s);
 void recover_plan_fini(struct recover_plan *p);

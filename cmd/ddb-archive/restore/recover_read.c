@@ -245,7 +245,7 @@ static void connect_origin(const struct sources *all, const struct source *own, 
 		if (f->is_unreadable && find_by_id(f, o->from) == NULL)
 			f->lacking += !x->is_archived && x->coverage.dropped == 0 && own == all->v;
 		else if ((x->origin = find_by_id(f, o->from)) != NULL)
-			x->origin->is_continued = true;
+			x->has_origin = x->origin->is_continued = true;
 	}
 }
 
@@ -258,14 +258,19 @@ static bool is_after_fork(const struct recover_plan_table *x, uint64_t time)
 /*
  * The table whose folder has that time: x, or one that it continues.  NULL: no folder has the table at all.
  */
-static struct recover_plan_table *find_archived(struct recover_plan_table *x, uint64_t time)
+static struct recover_plan_table *find_archived(const struct recover_plan *p, struct recover_plan_table *x,
+                                                uint64_t time)
 {
 	struct recover_plan_table *found = NULL;
+	bool is_cut = false;
 
 	for (unsigned depth = 0; x != NULL && depth < PREDECESSOR_DEPTH_MAX; x = x->origin, depth++) {
 		if (x->is_archived && (found == NULL || x->name != NULL))
 			found = x;
-		if (recover_plan_latest(x, time) > 0 || recover_plan_backup(x, time) > 0 || is_after_fork(x, time))
+		x->is_cut = is_cut;
+		if (recover_plan_is_hopeless(p, x))
+			is_cut = true;
+		else if (recover_plan_latest(x, time) > 0 || recover_plan_backup(x, time) > 0 || is_after_fork(x, time))
 			break;
 	}
 	return found;
@@ -288,7 +293,7 @@ static bool is_name_taken(const struct sources *all, const struct recover_plan_t
 static void take_table(const struct sources *all, const struct source *f, struct recover_plan_table *head, bool is_had)
 {
 	uint64_t time = all->p->time > 0 ? all->p->time : UINT64_MAX;
-	struct recover_plan_table *x = find_archived(head, time);
+	struct recover_plan_table *x = find_archived(all->p, head, time);
 
 	if (x == NULL || (f != all->v && (x->name == NULL || is_name_taken(all, x, time))))
 		return;
