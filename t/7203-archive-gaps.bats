@@ -9,10 +9,10 @@ teardown() {
 	cluster_teardown
 }
 
-begin() {
+begin() { # [OPTION...]
 	little_log --keep-unarchived 1M
 	daemon_options ddb-autoadmin --table-wait 8s
-	cluster_start --replicas 1
+	cluster_start --replicas 1 "$@"
 	ddb create tab --key pk:S
 	ddb put tab '{"pk":"first"}'
 }
@@ -138,8 +138,16 @@ is_reported() {
 }
 
 @test "gap: turning recovery off ends its report" {
+	report_ends_with_recovery
+}
+
+@test "gap: in format 1, turning recovery off ends its report" {
+	report_ends_with_recovery --format-level 10
+}
+
+report_ends_with_recovery() { # [OPTION...]
 	expect_faults
-	begin
+	begin "$@"
 	ddb recovery tab on
 	wait_for archive_has followed
 	FOLLOWER=$(follower)
@@ -149,6 +157,7 @@ is_reported() {
 	wait_for is_reported
 	ddb recovery tab off
 	wait_for ddb status -q
+	wait_for sh -c "ddb events | grep 'nothing is left to do about the losses of the archive'"
 }
 
 trimmed_bytes() {

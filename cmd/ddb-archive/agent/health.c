@@ -42,7 +42,6 @@ struct health {
 	bool doubted, unwritable;         /* doubted: no probe has ended since the last failure */
 	uint64_t probe_at, failing_until;
 	struct trouble loss; /* has its own source, so that each trouble makes an event */
-	char *state;         /* that source: the directory of the notice */
 	uint64_t lost_at;    /* from last_commit_lost_at */
 	struct verifier *verifier;
 	bool follows;      /* push --follow should run */
@@ -224,13 +223,15 @@ struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs
 		.autoadmin = autoadmin,
 		.verifier = verifier,
 		.trouble = { .kind = "archive", .home = a->home },
+		.loss = { .kind = "archive",
+		          .home = a->home,
+		          .process = "the vanished archive",
+		          .cause = TROUBLE_LOSS },
 	};
 	if (!health_pipe_open(&h->pipe)) {
 		free(h);
 		return NULL;
 	}
-	h->state = mem_fmt("%s/" ARCHIVE_STATE_DIR, a->home);
-	h->loss = (struct trouble){ .kind = "archive", .home = h->state };
 	settings_archive_note_directory(a->home, 0, 0);
 	uv_timer_init(loop, &h->timer);
 	h->timer.data = h;
@@ -255,6 +256,5 @@ void health_free(struct health *h)
 	if (h == NULL)
 		return;
 	health_pipe_close(&h->pipe);
-	free(h->state);
 	free(h);
 }

@@ -13,26 +13,23 @@
 #include "folder/rows.h"
 #include "folder/upload.h"
 #include "format/object.h"
+#include "format/prefetch.h"
 #include "format/segment.h"
-#include "format/workers.h"
 #include "repo/encrypt.h"
 
 #define RETRY_MS 300
-#define BATCH_MAX 256           /* objects; an archive with no more than these is small, */
+#define SMALL_OBJECTS 256       /* an archive whose tables have no more is small, */
 #define SMALL_BYTES (64u << 20) /* unless it is larger than this */
-#define READS_AT_ONCE 16
-#define READ_FACTOR 4     /* memory for an object that is read, as a multiple of its size */
-#define LEARNED_MAX 20000 /* rows in one commit */
-#define CONFIRMED_MAX 64  /* after so many faults, the listing is believed without a request for each object */
+#define LEARNED_MAX 20000       /* rows in one commit */
+#define CONFIRMED_MAX 64        /* after so many objects are missing or cold, the listing is believed */
 
 struct comparison {
 	struct archive *a;
 	struct faults_search *s;
 	struct faults *f;
 	struct folder_listing listed;
-	struct row_list batch; /* the rows whose objects are to be read next */
-	uint64_t largest;
-	pthread_mutex_t lock; /* guards s and f while a batch is read */
+	struct row_list suspects, share; /* the rows whose objects are to be read */
+	uint64_t unavailable;            /* objects that the listing lacks, or shows as cold */
 };
 
 void faults_fini(struct faults *f)
@@ -57,14 +54,14 @@ void faults_pause(struct archive *a, unsigned failures)
 		rpc_rest(a->link, failures * RETRY_MS);
 }
 
-static void add_fault(struct comparison *c, const struct manifest_row *row, enum repo_result r, const char *why)
+static void add_fault(struct comparison *c, const struct manifest_row *row, enum repo_result r)
 {
 	char *text = mem_fmt("%s/%s %s%s", c->a->id, row->object,
 	                     r == REPO_ABSENT    ? "is missing"
 	                     : r == REPO_DAMAGED ? "is damaged"
 	                     : r == REPO_COLD    ? "is in a storage class from which it must be restored first"
 	                                         : "cannot be read: ",
-	                     r == REPO_FAILED ? why : "");
+	                     r == REPO_FAILED ? repo_why(c->a->repo) : "");
 	struct item_build b;
 
 	item_build_init(&b);
@@ -133,13 +130,21 @@ static bool has_right_checksum(const char *name, struct bytes stored)
 	return r == ENCRYPT_OK || (r == ENCRYPT_NONE && object_is_whole(object));
 }
 
-static enum repo_result open_object(struct archive *a, const char *name, struct read_result *out)
+/* out->stored has the object of this row. */
+static enum repo_result open_object(const struct comparison *c, const char *name, const struct manifest_row *row,
+                                    struct read_result *out)
 {
+	struct bytes stored = buf_view(&out->stored), raw;
 	struct buf data = { 0 };
-	enum repo_result r = repo_decrypt(a->repo, name, buf_view(&out->stored), &out->raw);
-	struct bytes raw = buf_view(&out->raw);
+	enum repo_result r;
 
-	if (r == REPO_OK && (!upload_matches(&out->row, raw) || !object_open(raw, &out->row.head, &data) ||
+	out->row = (struct manifest_row){ row->key, .object = row->object, stored.n, encrypt_id_of(stored) };
+	if (c->s->only_checksums)
+		return has_right_checksum(row->object, stored) ? REPO_OK : REPO_DAMAGED;
+	buf_clear(&out->raw);
+	r = repo_decrypt(c->a->repo, name, stored, &out->raw);
+	raw = buf_view(&out->raw);
+	if (r == REPO_OK && (!upload_matches(row, raw) || !object_open(raw, &out->row.head, &data) ||
 	                     !has_right_contents(out, buf_view(&data))))
 		r = REPO_DAMAGED;
 	if (r == REPO_OK)
@@ -148,112 +153,115 @@ static enum repo_result open_object(struct archive *a, const char *name, struct 
 	return r;
 }
 
-static enum repo_result read_once(struct archive *a, const struct manifest_row *row, bool only_checksum,
-                                  struct read_result *out)
+static int note_result(struct comparison *c, const struct manifest_row *row, enum repo_result r,
+                       const struct read_result *read)
 {
-	char *name = mem_fmt("%s/%s", a->id, row->object);
-	enum repo_result r;
-
-	buf_clear(&out->stored);
-	buf_clear(&out->raw);
-	r = repo_get_stored(a->repo, name, &out->stored);
-	out->row = *row;
-	out->row.bytes = out->stored.n;
-	out->row.key_id = encrypt_id_of(buf_view(&out->stored));
-	if (r == REPO_OK && !only_checksum)
-		r = open_object(a, name, out);
-	else if (r == REPO_OK && !has_right_checksum(row->object, buf_view(&out->stored)))
-		r = REPO_DAMAGED;
-	free(name);
-	return r;
+	if (r == REPO_OK && row->sum == 0 && faults_is_data(row->key))
+		row_list_put(&c->f->learned, &read->row);
+	if (r == REPO_OK && read->items > 0)
+		row_list_put(&c->f->counted,
+		             &(struct manifest_row){ row->key, .object = row->object, .sum = read->items });
+	if (r == REPO_OK || (r == REPO_ABSENT && c->s->only_checksums)) /* prune has deleted it since the listing */
+		return 0;
+	if (r == REPO_NO_KEY)
+		c->s->missing_key = read->row.key_id;
+	else if (r == REPO_ABSENT || r == REPO_DAMAGED || r == REPO_COLD || r == REPO_FAILED)
+		add_fault(c, row, r);
+	else
+		return archive_failed(c->a, row->object, r);
+	return 0;
 }
 
-static int read_object(struct archive *a, size_t i, void *arg)
+static int read_object(struct comparison *c, struct prefetch *ahead, size_t i)
 {
-	struct comparison *c = arg;
-	struct manifest_row row = row_list_at(&c->batch, i);
+	struct manifest_row row = ahead->row(ahead->arg, i);
+	char *name = mem_fmt("%s/%s", c->a->id, row.object);
 	struct read_result read = { .items = 0 };
-	enum repo_result r = read_once(a, &row, c->s->only_checksums, &read);
-	int code = 0;
+	enum repo_result r = prefetch_get(ahead, i, &read.stored);
+	int code;
 
-	for (unsigned tries = 1; tries < FAULTS_TRIES && (r == REPO_FAILED || r == REPO_DAMAGED); tries++) {
-		faults_pause(a, r == REPO_FAILED ? tries : 0);
-		r = read_once(a, &row, c->s->only_checksums, &read);
+	for (unsigned tries = 1;; tries++) {
+		if (r == REPO_OK)
+			r = open_object(c, name, &row, &read);
+		if (tries == FAULTS_TRIES || (r != REPO_FAILED && r != REPO_DAMAGED))
+			break;
+		faults_pause(c->a, r == REPO_FAILED ? tries : 0);
+		buf_clear(&read.stored);
+		r = repo_get_stored(c->a->repo, name, &read.stored);
 	}
-	pthread_mutex_lock(&c->lock);
 	c->s->objects++;
-	c->s->bytes += read.row.bytes;
-	if (r == REPO_ABSENT || r == REPO_DAMAGED || r == REPO_COLD || r == REPO_FAILED) {
-		if (r != REPO_ABSENT || !c->s->only_checksums) /* else prune may have deleted it since the listing */
-			add_fault(c, &row, r, repo_why(a->repo));
-	} else if (r == REPO_NO_KEY) {
-		c->s->missing_key = read.row.key_id;
-	} else if (r != REPO_OK) {
-		code = archive_failed(a, row.object, r);
-	} else if (row.sum == 0 && faults_is_data(row.key)) {
-		row_list_put(&c->f->learned, &read.row);
-	}
-	if (r == REPO_OK && read.items > 0)
-		row_list_put(&c->f->counted,
-		             &(struct manifest_row){ row.key, .object = row.object, .sum = read.items });
-	pthread_mutex_unlock(&c->lock);
+	c->s->bytes += read.stored.n;
+	code = note_result(c, &row, r, &read);
 	buf_fini(&read.stored);
 	buf_fini(&read.raw);
+	free(name);
 	return code;
 }
 
-static int read_batch(struct comparison *c)
+static struct manifest_row row_to_read(void *rows, size_t i)
 {
-	int code = workers_run_large(c->a, c->batch.n, c->a->dir == NULL ? READS_AT_ONCE : 1, c->largest * READ_FACTOR,
-	                             read_object, c);
+	return row_list_at(rows, i);
+}
 
-	if (c->s->cron != NULL)
-		cron_progress(c->s->cron, "%" PRIu64 " objects, %" PRIu64 " MB", c->s->objects, c->s->bytes >> 20);
-	row_list_fini(&c->batch);
-	c->largest = 0;
+/* Only the share is subject to the time limit.  Its first object is read in any case, so that repeated runs end. */
+static int read_objects(struct comparison *c, struct row_list *rows)
+{
+	struct prefetch ahead = { c->a, rows->n, row_to_read, rows, .stored = true };
+	struct faults_search *s = c->s;
+	int code = 0;
+
+	for (size_t i = 0; i < rows->n && code == 0; i++) {
+		if (rows == &c->share && i > 0 && s->cron != NULL && cron_must_stop(s->cron)) {
+			s->at = mem_fmt("%s/%s", c->a->id, row_list_at(rows, i).key);
+			break;
+		}
+		code = read_object(c, &ahead, i);
+		if (s->cron != NULL)
+			cron_progress(s->cron, "%" PRIu64 " objects, %" PRIu64 " MB", s->objects, s->bytes >> 20);
+	}
+	prefetch_fini(&ahead);
 	return code;
 }
 
 /* --- choosing ----------------------------------------------------------------------------------------------------- */
 
-/* A run that is out of time still reads one batch, so that repeated runs come to an end. */
+/* Commits and pages sort before the objects of the tables. */
+static bool is_small(const struct folder_listing *l)
+{
+	return l->objects.n - row_list_seek(&l->objects, "t/") <= SMALL_OBJECTS && l->bytes <= SMALL_BYTES;
+}
+
 static bool is_in_share(struct comparison *c, const struct manifest_row *row)
 {
 	struct faults_search *s = c->s;
 	char *name = mem_fmt("%s/%s", c->a->id, row->key);
 	uint64_t place = bytes_fnv(BYTES_FNV, bytes_str(name)) >> 20;
-	size_t of_tables = c->listed.objects.n -
-	                   row_list_seek(&c->listed.objects, "t/"); /* commits sort before these */
-	bool is = s->reads_small && of_tables <= BATCH_MAX && c->listed.bytes <= SMALL_BYTES;
+	bool is = s->reads_small && is_small(&c->listed);
 
 	is |= s->share.some > 0 && (place + s->share.of - s->share.first % s->share.of) % s->share.of < s->share.some;
 	is &= s->at == NULL && (s->from == NULL || strcmp(name, s->from) >= 0);
-	if (is && s->cron != NULL && s->objects > 0 && c->batch.n == 0 && cron_must_stop(s->cron))
-		s->at = mem_str(name);
 	free(name);
 	s->has_skipped |= !is;
-	return is && s->at == NULL;
+	return is;
 }
 
 /*
  * A wrong size is always checked by reading, because an earlier version may have encrypted the object in its place.  A
  * small object of format 1 that has left its row without a head is read to learn why.
  */
-static int compare_row(struct comparison *c, const struct manifest_row *row)
+static void compare_row(struct comparison *c, const struct manifest_row *row)
 {
 	enum repo_result r = folder_listing_check(&c->listed, row);
-	bool is_suspect = r != REPO_OK || row_list_find(&c->f->suspects, row->object, NULL) ||
-	                  (row->head.n == 0 && !faults_is_data(row->key) && !c->s->only_checksums);
+	bool lacks_head = row->head.n == 0 && !faults_is_data(row->key) && !c->s->only_checksums;
 
-	if ((r == REPO_ABSENT || r == REPO_COLD) && c->f->found.n >= CONFIRMED_MAX) {
-		add_fault(c, row, r, "");
-	} else if (row->key_id != KEYRING_UNKNOWN && !repo_has_key(c->a->repo, row->key_id) && r == REPO_OK) {
+	if ((r == REPO_ABSENT || r == REPO_COLD) && ++c->unavailable > CONFIRMED_MAX)
+		add_fault(c, row, r);
+	else if (row->key_id != KEYRING_UNKNOWN && !repo_has_key(c->a->repo, row->key_id) && r == REPO_OK)
 		c->s->missing_key = row->key_id;
-	} else if (is_suspect || is_in_share(c, row)) {
-		row_list_put(&c->batch, row);
-		c->largest = MAX(c->largest, row->bytes);
-	}
-	return c->batch.n == BATCH_MAX || c->batch.n * c->largest > SMALL_BYTES ? read_batch(c) : 0;
+	else if (r != REPO_OK || lacks_head || row_list_find(&c->f->suspects, row->object, NULL))
+		row_list_put(&c->suspects, row);
+	else if (is_in_share(c, row))
+		row_list_put(&c->share, row);
 }
 
 /* The first step of the loop loads the manifest, which must precede the listing. */
@@ -266,31 +274,28 @@ static int compare_rows(struct comparison *c, const char *prefix)
 		r.code = folder_listing_read(c->a, prefix, &c->listed);
 	repo_reload_keys(c->a->repo);
 	for (; more && r.code == 0; more = rows_next(&r))
-		r.code = r.row.object != NULL ? compare_row(c, &r.row) : 0;
+		if (r.row.object != NULL)
+			compare_row(c, &r.row);
 	return rows_end(&r);
 }
 
 /* Without a key the manifest cannot be read, so the listing takes the place of its rows. */
-static int compare_listed(struct comparison *c, const char *prefix)
-{
-	int code = folder_listing_read(c->a, prefix, &c->listed);
-
-	for (size_t i = 0; i < c->listed.objects.n && code == 0; i++) {
-		struct manifest_row object = row_list_at(&c->listed.objects, i);
-
-		code = compare_row(c, &object);
-	}
-	return code;
-}
-
 int faults_find(struct archive *a, const char *prefix, struct faults_search *s, struct faults *f)
 {
-	struct comparison c = { .a = a, .s = s, .f = f, .lock = PTHREAD_MUTEX_INITIALIZER };
-	int code = s->only_checksums ? compare_listed(&c, prefix) : compare_rows(&c, prefix);
+	struct comparison c = { .a = a, .s = s, .f = f };
+	int code = s->only_checksums ? folder_listing_read(a, prefix, &c.listed) : compare_rows(&c, prefix);
 
+	for (size_t i = 0; s->only_checksums && i < c.listed.objects.n; i++) {
+		struct manifest_row object = row_list_at(&c.listed.objects, i);
+
+		compare_row(&c, &object);
+	}
 	if (code == 0)
-		code = read_batch(&c);
-	row_list_fini(&c.batch);
+		code = read_objects(&c, &c.suspects);
+	if (code == 0)
+		code = read_objects(&c, &c.share);
+	row_list_fini(&c.suspects);
+	row_list_fini(&c.share);
 	folder_listing_fini(&c.listed);
 	return code;
 }

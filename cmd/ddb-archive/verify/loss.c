@@ -26,19 +26,20 @@ bool loss_is_decidable(const struct loss *l)
 
 /*
  * A plan ends with the first segment that begins after its time.  A restore needs that one only to release a lock.  For
- * a backup we know up to when it does so.  For any other time we assume that it does.
+ * a backup we know up to when it does so.  For any other time we assume that it does.  But its key is not asked
+ * for, because a predecessor that has gone on may have changed to a key that this cluster will never have.
  */
 static int check_row(void *arg, const struct manifest_row *row)
 {
 	struct loss *l = arg;
 	struct bytes why = faults_why(l->f, row->object);
+	uint64_t begins = row->head.n > 0 ? attr_number(row->head, "FirstTime") : 0;
 
-	if (row->object == NULL ||
-	    (l->finished > 0 && row->head.n > 0 && attr_number(row->head, "FirstTime") > l->finished))
+	if (row->object == NULL || (l->finished > 0 && begins > l->finished))
 		return 0;
 	if (l->needed != NULL)
 		row_list_put(l->needed, &(struct manifest_row){ row->object, .head = ITEM_EMPTY });
-	if (row->key_id != KEYRING_UNKNOWN && !repo_has_key(l->a->repo, row->key_id))
+	if (begins <= l->time && row->key_id != KEYRING_UNKNOWN && !repo_has_key(l->a->repo, row->key_id))
 		l->missing_key = row->key_id;
 	if (why.n > 0)
 		snprintf(l->why, sizeof l->why, "%.*s", BYTES_ARG(why));
@@ -50,6 +51,7 @@ static int check_plan(struct loss *l, struct restore_plan *p, bool *is_lost)
 	int code;
 
 	p->is_thorough = l->is_thorough;
+	l->time = p->time;
 	l->finished = p->until;
 	code = restore_plan_make(l->a, l->i, p);
 	*is_lost = restore_plan_each_row(p, check_row, l) != 0;
@@ -84,11 +86,11 @@ int loss_at(struct loss *l, uint64_t time, uint64_t finished, bool *is_lost)
 	int code = 0;
 
 	*is_lost = lacks_definition(l);
-	while (code == 0 && !*is_lost && item_next_value(&it, &v))
-		code = check_plan(l,
-		                  &(struct restore_plan){ attr_number(v.body, "Group"), time, finished,
-		                                          .is_backup = finished > 0 },
-		                  is_lost);
+	while (code == 0 && (!*is_lost || l->needed != NULL) && item_next_value(&it, &v)) {
+		struct restore_plan p = { attr_number(v.body, "Group"), time, finished, .is_backup = finished > 0 };
+
+		code = check_plan(l, &p, is_lost);
+	}
 	return code;
 }
 
@@ -202,15 +204,6 @@ static uint64_t newest_time(const struct inventory_group *g)
 {
 	return MAX(g->snapshots > 0 ? g->snapshot[g->snapshots - 1].time : 0,
 	           g->segments > 0 && !g->segment[g->segments - 1].is_gap ? g->segment[g->segments - 1].last_time : 0);
-}
-
-uint64_t loss_newest_time(const struct inventory *i)
-{
-	uint64_t time = i->coverage.time;
-
-	for (size_t g = 0; g < i->groups && time > 0; g++)
-		time = MAX(time, newest_time(&i->group[g]));
-	return time;
 }
 
 int loss_of_times(struct loss *l, struct coverage *out)

@@ -16,12 +16,13 @@ struct loss {
 	struct archive *a;
 	const struct inventory *i; /* loaded */
 	const struct faults *f;
-	bool is_thorough;        /* as in struct restore_plan */
-	struct row_list *needed; /* unless NULL, gets the name of each object that a restore reads */
+	bool is_thorough; /* as in struct restore_plan */
+	struct row_list *
+		needed; /* unless NULL, gets the name of each object that a restore reads; then *is_lost means nothing */
 
 	char why[COVERAGE_WHY_MAX]; /* the cause of the last loss */
-	uint64_t missing_key;       /* as in struct faults_search, for the objects that a restore reads */
-	uint64_t finished;          /* private */
+	uint64_t missing_key;       /* as in struct faults_search, for the objects with the times that are judged */
+	uint64_t time, finished;    /* private */
 };
 
 /*
@@ -33,7 +34,6 @@ bool loss_is_decidable(const struct loss *l);
 int loss_at(struct loss *l, uint64_t time, uint64_t finished, bool *is_lost);
 /* The log of this partition is lost from the time *first on.  Lower that to the oldest lock that is held then. */
 int loss_include_locked_times(struct loss *l, struct bytes partition, uint64_t *first);
-uint64_t loss_newest_time(const struct inventory *i); /* of anything that is archived; 0: there is nothing */
 /*
  * Add a COVERAGE_DAMAGE range to out for the times of each partition that the table's coverage offers in vain.  A range
  * is open if no snapshot follows it.

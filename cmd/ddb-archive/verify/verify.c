@@ -128,7 +128,7 @@ static int choose_archived(void *arg, struct inventory *i)
 {
 	struct check *c = arg;
 	bool reads_present = c->v->reads_present && !predecessor_is_view(&c->of);
-	const uint64_t times[] = { reads_present ? loss_newest_time(i) : 0, c->v->time };
+	const uint64_t times[] = { reads_present && i->coverage.time > 0 ? COVERAGE_OPEN - 1 : 0, c->v->time };
 	struct row_list needed = { .n = 0 };
 	struct loss l = { &c->of, i, &c->faults, .needed = &needed };
 	int code = choose_table(c, i->table);

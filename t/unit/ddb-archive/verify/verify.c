@@ -425,6 +425,58 @@ TEST(the_lost_times_of_a_predecessor_are_not_offered_and_its_later_times_are_no_
 	bench_close();
 }
 
+/* Let the row of a segment name a key that nobody has. */
+static void give_foreign_key(uint64_t first)
+{
+	struct rows r = rows_begin(&bench, BENCH_LOG, TABLE, bench_group, first);
+
+	CHECK(rows_next(&r));
+	r.row.key_id = 99;
+	CHECK_INT(rows_put(&bench, &r.row), 0);
+	CHECK_INT(rows_end(&r), 0);
+}
+
+TEST(only_the_keys_of_a_predecessors_offered_times_are_missed)
+{
+	static const char own[] = "ffffffffffffffffffffffffffffffff";
+
+	for (uint64_t first = 10; first <= 13; first += 3) {
+		struct verify v = { .search.share = ALL };
+		struct archive successor;
+
+		bench_open_at(FORMAT_LEVEL_MANIFEST);
+		put_history();
+		give_foreign_key(first);
+		memcpy(bench.timeline, own, sizeof own);
+		successor = bench;
+		memcpy(successor.id, own, sizeof own);
+		CHECK_INT(rows_put_head(&successor, ITEM_EMPTY, "predecessor/%s-%016x-fork", bench.id, 12500), 0);
+		CHECK_INT(verify_folder(&bench, &v), 0);
+		CHECK_INT(v.search.missing_key, first == 10 ? 99 : KEYRING_NONE);
+		bench_close();
+	}
+}
+
+TEST(a_hole_in_one_partition_does_not_keep_the_present_of_the_next_from_being_read)
+{
+	struct verify v = { .reads_present = true, .is_thorough = true, .is_silent = true };
+	struct alarms sum;
+
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	put_history();
+	CHECK_INT(rows_delete(&bench, BENCH_LOG, TABLE, (uint64_t)7, (uint64_t)13), 0);
+	bench_group = 8;
+	put_snapshot(2, 9500, "z", 1);
+	bench_group = 7;
+	CHECK_INT(in_folder("printf XX | dd of=$(echo t/*/g/*8/snap/*2/0*) bs=1 seek=40 conv=notrunc status=none"), 0);
+	CHECK_INT(verify_folder(&bench, &v), 0);
+	CHECK_INT(folder_refresh(&bench), 0);
+	CHECK_INT(alarms_read(&bench, &sum), 0);
+	CHECK_INT(sum.objects, 1);
+	free(sum.text);
+	bench_close();
+}
+
 /* --- objects that contradict each other --------------------------------------------------------------------------- */
 
 /* Append a segment with one entry, as push does. */
@@ -644,6 +696,8 @@ TEST(a_backup_is_read_again_if_a_check_has_found_damage_since_its_reading)
 CHECK_MAIN(X(a_backup_is_read_again_if_a_check_has_found_damage_since_its_reading)
            X(a_slow_check_does_not_erase_what_a_later_one_has_found) X(two_checks_that_find_different_objects_keep_both)
 	X(the_lost_times_of_a_predecessor_are_not_offered_and_its_later_times_are_no_loss)
+	X(only_the_keys_of_a_predecessors_offered_times_are_missed)
+	X(a_hole_in_one_partition_does_not_keep_the_present_of_the_next_from_being_read)
 	X(a_segment_of_format_1_from_another_copy_of_the_cluster_is_found) X(a_snapshot_with_too_few_items_is_found)
            X(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
            X(an_intact_archive_has_no_finding_and_is_not_written)
