@@ -288,43 +288,24 @@ struct visit {
 	int (*each)(void *arg, struct inventory *i); /* one of these two is set */
 	int (*each_at_once)(struct archive *own, void *arg, struct inventory *i);
 	void *arg;
-	uint64_t *table;
+	struct inventory *all; /* of the archive; they are only opened */
 	size_t tables;
+	const char *const *names;
+	size_t n;
 	pthread_mutex_t heavy; /* is held during the visit of a heavy table */
 };
-
-/* Sets *unknown to a name that no table has. */
-static int choose(struct archive *a, char *const *names, size_t n, struct visit *v, const char **unknown)
-{
-	bool *is_known = mem_new(n * sizeof *is_known);
-	struct inventory *all;
-	size_t tables;
-	int code = inventory_list(a, &all, &tables);
-
-	for (size_t t = 0; t < tables && code == 0; t++) {
-		bool is_chosen = n == 0;
-
-		for (size_t k = 0; k < n; k++)
-			if (strcmp(names[k], all[t].name) == 0)
-				is_chosen = is_known[k] = true;
-		if (is_chosen)
-			MEM_PUSH(v->table, v->tables, all[t].table);
-	}
-	for (size_t k = n; k > 0; k--)
-		if (!is_known[k - 1])
-			*unknown = names[k - 1];
-	inventory_free(all, tables);
-	free(is_known);
-	return code;
-}
 
 static int visit_one(struct archive *own, size_t k, void *arg)
 {
 	struct visit *v = arg;
 	struct inventory i;
-	int code = inventory_read(own, v->table[k], &i);
-	bool is_heavy = i.bytes > HEAVY_BYTES;
+	int code;
+	bool is_heavy;
 
+	if (v->n > 0 && !bytes_among(bytes_str(v->all[k].name), v->names, v->n))
+		return 0;
+	code = inventory_read(own, v->all[k].table, &i);
+	is_heavy = i.bytes > HEAVY_BYTES;
 	if (is_heavy)
 		pthread_mutex_lock(&v->heavy);
 	if (code == 0)
@@ -335,16 +316,27 @@ static int visit_one(struct archive *own, size_t k, void *arg)
 	return code;
 }
 
+static bool has_name(const struct visit *v, const char *name)
+{
+	for (size_t k = 0; k < v->tables; k++)
+		if (strcmp(v->all[k].name, name) == 0)
+			return true;
+	return false;
+}
+
 static int visit(struct archive *a, char *const *names, size_t n, struct visit v)
 {
-	const char *unknown = NULL;
-	int code = choose(a, names, n, &v, &unknown);
+	int code = inventory_list(a, &v.all, &v.tables);
 
+	v.names = (const char *const *)names;
+	v.n = n;
 	if (code == 0)
 		code = workers_run(a, v.tables, v.each != NULL ? 1 : at_once(a, TABLES_AT_ONCE), visit_one, &v);
-	free(v.table);
-	if (code == 0 && unknown != NULL)
-		return archive_error(a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", unknown);
+	for (size_t k = 0; k < n && code == 0; k++)
+		if (!has_name(&v, names[k]))
+			code = archive_error(a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name",
+			                     names[k]);
+	inventory_free(v.all, v.tables);
 	return code;
 }
 

@@ -131,7 +131,8 @@ static bool is_pruned(const struct inventory *i, uint64_t group, uint64_t slot)
 static int plan_step(struct archive *a, const struct inventory *i, struct restore_plan *p, struct restore_plan_step *s)
 {
 	const struct inventory_group *g = s->g;
-	bool has_split = s->split_time<p->time, is_before_split = s> p->step && p->time <= s[-1].split_time;
+	bool has_split = s->split_time < p->time;
+	bool is_before_split = s > p->step && p->time <= s[-1].split_time;
 	struct walk w = { .next = s->slot };
 	uint64_t missing = 0;
 	int code = find_begin(a, s);
