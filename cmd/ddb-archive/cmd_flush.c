@@ -113,6 +113,7 @@ static int flush_tables(struct round *r)
 
 	if (r->tables != NULL)
 		fault_hit("flush.tables");
+	tables_prefetch(r->a, HASH_COUNT(r->tables));
 	round_each(r, PUSH_AT_ONCE, archive_log, r);
 	round_each(r, PUSH_AT_ONCE, begin_if_small, NULL);
 	if (needs_snapshots(r)) {

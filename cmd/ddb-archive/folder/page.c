@@ -247,15 +247,16 @@ static int prefetch_page(struct archive *own, size_t i, void *arg)
 	return 0;
 }
 
-void page_prefetch(struct archive *a, struct page_cache *cache, const struct manifest *m, const char *prefix)
+void page_prefetch(struct archive *a, struct page_cache *cache, const struct manifest *m, const char *prefix,
+                   const char *from)
 {
 	size_t first, end;
 
-	ARRAY_BISECT(first, m->pages, strcmp(m->page[first].first, prefix) <= 0);
+	ARRAY_BISECT(first, m->pages, strcmp(m->page[first].first, from) <= 0);
 	ARRAY_BISECT(end, m->pages, strncmp(m->page[end].first, prefix, strlen(prefix)) <= 0);
 	first -= first > 0;
 	if (end > first + 1)
-		workers_run(a, MIN(end - first, CACHED_PAGES / 2), PAGES_AT_ONCE, prefetch_page,
+		workers_run(a, MIN(end - first, PAGE_PREFETCH_MAX), PAGES_AT_ONCE, prefetch_page,
 		            &(struct page_gets){ cache, &m->page[first] });
 }
 

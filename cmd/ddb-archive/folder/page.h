@@ -10,6 +10,7 @@
 
 #define PAGE_DIR "page/"
 #define PAGE_COPIES 2
+#define PAGE_PREFETCH_MAX 64 /* half of the cache */
 
 /* The pages that a process has read or written last.  Any thread may use it. */
 struct page_cache *page_cache_new(void);
@@ -28,8 +29,9 @@ struct page_reader {
 /* Returns an enum repo_result, and does not log. */
 int page_read(void *reader, const struct manifest_page *page, const struct row_list **rows);
 void page_reader_fini(struct page_reader *r);
-/* Bring the first pages with this prefix into the cache, all at once.  Whoever reads them finds any failure. */
-void page_prefetch(struct archive *a, struct page_cache *cache, const struct manifest *m, const char *prefix);
+/* Cache the next pages with this prefix from the key `from` on, all at once.  Whoever reads them finds any failure. */
+void page_prefetch(struct archive *a, struct page_cache *cache, const struct manifest *m, const char *prefix,
+                   const char *from);
 
 char *page_name(const struct manifest_page *page, unsigned copy); /* within the folder; the caller frees it */
 /* Read one copy from the repository, past the cache.  out is empty after a failure, which is not logged. */

@@ -114,19 +114,27 @@ static bool step(struct rows *r, enum manifest_way first_way, enum manifest_way 
 
 void rows_prefetch(struct rows *r)
 {
-	enum repo_result result = folder_acquire(r->a, &r->state);
+	enum repo_result result = r->state == NULL ? folder_acquire(r->a, &r->state) : REPO_OK;
 
 	if (result != REPO_OK)
 		r->code = folder_failed(r->a, result);
 	else if (r->a->dir == NULL && r->a->edit == NULL)
-		page_prefetch(r->a, r->state->folder->pages, &r->state->manifest, r->prefix);
+		page_prefetch(r->a, r->state->folder->pages, &r->state->manifest, r->prefix,
+		              r->row.key != NULL ? r->row.key : r->prefix);
 }
 
+/* A loop that goes beyond its first page will probably go on, so it reads ahead. */
 bool rows_next(struct rows *r)
 {
+	const struct page *held = r->row.key != NULL ? r->pages.held : NULL;
+
 	if (r->start == NULL)
 		r->start = mem_str(r->prefix);
-	return step(r, MANIFEST_FROM, MANIFEST_AFTER);
+	if (!step(r, MANIFEST_FROM, MANIFEST_AFTER))
+		return false;
+	if (held != NULL && held != r->pages.held && r->page_turns++ % (PAGE_PREFETCH_MAX / 2) == 0)
+		rows_prefetch(r);
+	return true;
 }
 
 bool rows_previous(struct rows *r)

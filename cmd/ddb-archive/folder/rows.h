@@ -26,6 +26,7 @@ struct rows {
 	char *prefix, *start, *lowest;
 	struct folder_state *state;
 	struct page_reader pages;
+	size_t page_turns;               /* how often a forward loop has moved on to another page */
 	struct row_list current, listed; /* listed: in format 1, all rows of this loop */
 	struct buf head;
 	bool is_listed;

@@ -40,6 +40,16 @@ int tables_list(struct archive *a, struct coverage **out, size_t *n)
 	return rows_end(&r);
 }
 
+/* Few tables may have far more pages than the loop needs. */
+void tables_prefetch(struct archive *a, size_t n)
+{
+	struct rows r = rows_begin(a, "t/");
+
+	if (n >= PAGE_PREFETCH_MAX)
+		rows_prefetch(&r);
+	rows_end(&r);
+}
+
 void tables_free(struct coverage *v, size_t n)
 {
 	for (size_t i = 0; i < n; i++)

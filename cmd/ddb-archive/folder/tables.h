@@ -13,6 +13,8 @@ int tables_get(struct archive *a, uint64_t table, struct coverage *out);
 /* All of them, ascending by id.  Call tables_free in either case. */
 int tables_list(struct archive *a, struct coverage **out, size_t *n);
 void tables_free(struct coverage *v, size_t n);
+/* Before a loop that reads some rows t/TABLE/... of each of n tables.  If they are many, read their pages at once. */
+void tables_prefetch(struct archive *a, size_t n);
 
 /* For the edit that has read c.  A row that is unchanged is not written. */
 int tables_put(struct archive *a, const struct coverage *c);

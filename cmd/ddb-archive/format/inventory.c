@@ -274,6 +274,7 @@ int inventory_list(struct archive *a, struct inventory **out, size_t *n)
 	for (size_t k = 0; k < *n; k++)
 		(*out)[k].table = v[k].table;
 	tables_free(v, *n);
+	tables_prefetch(a, code == 0 ? *n : 0);
 	return code == 0 ? workers_run(a, *n, at_once(a, READS_AT_ONCE), open_one, *out) : code;
 }
 

@@ -196,13 +196,15 @@ TEST(a_page_survives_the_loss_of_one_copy_and_the_loss_of_both_costs_only_its_ro
 	bench_close();
 }
 
-static _Atomic unsigned page_gets;
+static _Atomic unsigned page_gets, page_gets_now, page_gets_overlapped;
 
 static enum repo_result get_slowly(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
 	if (strstr(name, "/page/") != NULL) {
 		page_gets++;
+		page_gets_overlapped += page_gets_now++ > 0;
 		wait_sleep_ms(100); /* as a distant bucket */
+		page_gets_now--;
 	}
 	return repo_dir.get(r, name, from, n, out);
 }
@@ -213,10 +215,12 @@ static int get_early_row(struct archive *own, size_t i, void *arg)
 	return rows_get(own, NULL, "many/%04zu", i + 1);
 }
 
-TEST(threads_that_need_the_same_page_share_one_request)
+TEST(threads_share_the_request_for_a_page_and_a_long_loop_reads_ahead)
 {
 	struct repo_kind slow = repo_dir;
 	struct archive a;
+	struct rows all;
+	size_t n = 0;
 
 	bench_open();
 	a = process_begin(LEVEL);
@@ -227,6 +231,11 @@ TEST(threads_that_need_the_same_page_share_one_request)
 	a = process_begin(LEVEL);
 	CHECK_INT(workers_run(&a, 8, 8, get_early_row, NULL), 0);
 	CHECK_INT(page_gets, 1);
+	a.dir = NULL; /* a directory is read on demand */
+	for (all = rows_begin(&a, "many/"); rows_next(&all);)
+		n++;
+	CHECK(rows_end(&all) == 0 && n == 1100 && page_gets_overlapped > 0);
+	CHECK_INT(in_folder("test $(ls page/*-a | wc -l) = %u", page_gets), 0);
 	process_end(&a);
 	bench.repo->kind = &repo_dir;
 	bench_close();
@@ -474,7 +483,7 @@ CHECK_MAIN(X(without_the_first_key_another_timeline_reads_the_last_plain_commit_
            X(threads_share_commits_and_an_edit_that_fails_leaves_nothing)
            X(foreign_files_and_missing_old_commits_change_nothing_and_a_damaged_commit_costs_only_itself)
            X(a_page_survives_the_loss_of_one_copy_and_the_loss_of_both_costs_only_its_rows)
-           X(threads_that_need_the_same_page_share_one_request)
+           X(threads_share_the_request_for_a_page_and_a_long_loop_reads_ahead)
            X(a_reader_whose_pages_were_pruned_goes_on_in_the_newest_manifest)
            X(an_upload_counts_only_once_it_is_entered_and_not_after_prune_may_have_deleted_it)
            X(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
