@@ -218,10 +218,12 @@ class DisasterOperator(Operator):
         self.go_on(cluster, archive, recovered, span)
 
     def has_adopted(self, cluster, archive):
+        """recover does not link a folder whose newest manifest is incomplete.  Status names each predecessor."""
         status = cluster.run("ddb", "status", "--json", allowed=(0, 1), quiet=True)
         return archive.has_stored or archive.cluster in status.out
 
     def go_on(self, cluster, old, recovered, span):
+        """Makes the new cluster the operator's.  It archives beside the folders from which it has recovered."""
         if old is not self.archive:
             self.mirror = None
         whole = old.is_whole and old.has_whole_past

@@ -177,7 +177,7 @@ class Judge:
                 require(table.name in recovered, f"{table.name} had recovery at {seconds(time)}, but is not recovered")
 
     def inherited_backups(self, cluster, archive, kit, sample):
-        """Yields the backups that the kit must be able to read, and some of the others that are offered."""
+        """Returns (ARN, may fail) for some backups that the kit must be able to read, and for some other ones."""
         readable = [arn for arn, backup in archive.backups.items() if archive.has_stored and backup.keys <= kit.keys
                     and not backup.is_deleted and not backup.may_be_lost]
         wait_for(f"these backups are offered: {readable}", lambda: set(readable) <= set(cluster.backups()))

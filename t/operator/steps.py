@@ -206,6 +206,9 @@ class Operator:
             self.cluster.run("ddb", "backup", "--delete", arn)
             self.archive.backups[arn].is_deleted = True
             require(arn not in self.cluster.backups(), f"{arn} is still offered")
+            family = self.judge.backups[arn][0].family
+            if self.archive.dropped.get(family, -1) >= self.archive.flushed:  # its final backup may be the only proof
+                self.archive.dropped[family] += DROP_NOTICED_US
 
     def restore(self, action):
         """action(name) restores into a new table.  That table stays now and then, and is then one like any other."""
