@@ -93,14 +93,14 @@ scratch_of() { # COMMAND...
 	cluster_start
 	ddb create music --key song:S
 	put_song first
-	# Two versions of an item spill its part twice, and all together exceed SQLite's cache.
+	# Together the items exceed SQLite's cache.
 	big() { seq 12 | jq -c --arg v "$1" '{song: "MARKED-KEY-\(.)", v: ($v * 20000)}' | ddb load music; }
 	big MARKED-OLD
 	ddb-archive push music
 	from=$(date +%s.%N)
 	big MARKED-NEW
 	scratch_of ddb-archive export music --bucket out --incremental-from "$from" >"$TEMP/scratch"
-	assert_equal "$(grep -c '/changes\.' "$TEMP/scratch")" 24
+	[ "$(awk '/\/changes\./ { bytes += $NF } END { print bytes }' "$TEMP/scratch")" -ge $((12 * 200000)) ]
 	assert_equal "$(grep -c MARKED "$TEMP/scratch")" 0
 	assert_equal "$(find "$DDB_HOME/buckets/out" -name '*.json.gz' -exec zcat {} + |
 		jq -r '[.OldImage.v.S, .NewImage.v.S | .[:10], length] | @tsv' | uniq -c | xargs)" \

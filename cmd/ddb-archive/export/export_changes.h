@@ -1,8 +1,7 @@
 /*
- * export_changes: computes the changes of a partition between two times, in bounded memory.
- * It reads each item that was written in between as of both times, and hash-partitions these versions by key.  A part
- * that grows large spills to a temporary file, whose key exists only in memory.  Each part is then sorted in memory,
- * which pairs the two versions of an item.
+ * export_changes: computes the changes of a partition between two times.
+ * Memory is needed only for a hash of each key that was written in between.  The earlier versions of these items wait
+ * in a temporary file, whose key exists only in memory.
  */
 #ifndef ARCHIVE_EXPORT_EXPORT_CHANGES_H
 #define ARCHIVE_EXPORT_EXPORT_CHANGES_H
