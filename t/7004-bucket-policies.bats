@@ -71,7 +71,7 @@ back_up_and_restore() {
 	assert grep -q 'sse AES256' "$DDB_HOME/cluster"
 }
 
-@test "permissions: a key that may not delete is accepted, with a warning" {
+@test "permissions: a key that may not delete is accepted with a warning, and is enough for backups" {
 	fake_is no-delete
 	cluster_start --replicas 1
 	run -0 bucket_use
@@ -83,6 +83,7 @@ back_up_and_restore() {
 		assert_output --partial 'deleting objects is not permitted'
 	done
 	assert_equal "$(bucket_repo list probe/ | wc -l)" 2
+	back_up_and_restore
 }
 
 @test "listings: a cluster is found and recovered among foreign files, on a server with another order" {
