@@ -245,6 +245,9 @@ import() { # TABLE [OPTION...]
 	gzip </dev/null | cat "$FILES/$PREFIX/data/renamed" - >"$data"
 	run -1 import unsummed
 	assert_output --partial "${data##*/} does not have the MD5"
+	: >"$data"
+	run -1 import unsummed
+	assert_output --partial "${data##*/} does not have the MD5"
 	echo >>"$FILES/$PREFIX/manifest-files.json"
 	run -1 import unsummed
 	assert_output --partial 'manifest-files.json does not have the MD5'
@@ -426,6 +429,13 @@ count_jobs() {
 	assert_equal "$(count_jobs ListExports gone)" 0
 	arn=$(ddb export --list gone --json | jq -er .ExportArn)
 	assert_equal "$(ddb export "$arn" --json | jq .ItemCount)" 3
+}
+
+@test "ListImports: the import of a command is listed under its table" {
+	on dir
+	store 1.json <<<'{"Item":{"id":{"S":"1"},"n":{"N":"1"}}}'
+	ddb-archive import --bucket "$BUCKET" --prefix "$PREFIX" --table "$(describe commanded)"
+	assert_equal "$(count_jobs ListImports commanded)" 1
 }
 
 @test "import: ProcessedSizeBytes counts the bytes of the files after decompression" {

@@ -1,6 +1,20 @@
 #include "cmd.h"
 
+#include <string.h>
+
 #include "base/timestamp.h"
+#include "format/job_state.h"
+
+void cmd_record_id(const struct opt_usage *usage, const char *wanted, char *id)
+{
+	if (wanted == NULL)
+		job_state_id(id);
+	else if (job_state_is_id(wanted))
+		strcpy(id, wanted);
+	else
+		opt_fail(usage, "--record %s: an id has up to %d characters of 0-9, a-z and -", wanted,
+		         JOB_STATE_ID_MAX - 1);
+}
 
 uint64_t cmd_time(const struct opt_usage *usage, const char *option, const char *text, uint64_t now)
 {

@@ -32,5 +32,7 @@ int cmd_verify(int argc, char **argv);
 
 /* The time that `text` of this option names, in microseconds since 1970.  Exits with a usage error if it names none. */
 uint64_t cmd_time(const struct opt_usage *usage, const char *option, const char *text, uint64_t now);
+/* Copy the id that --record names, or generate one if wanted is NULL.  Exits with a usage error if it is malformed. */
+void cmd_record_id(const struct opt_usage *usage, const char *wanted, char *id);
 
 #endif

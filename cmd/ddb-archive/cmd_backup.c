@@ -1,6 +1,5 @@
 /* ddb-archive backup: keeps a table restorable as of now, until the backup is deleted. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,7 +56,7 @@ static void report_if_late(struct job_state *r, const char *why)
 }
 
 struct fixing {
-	const struct job_state *r;
+	struct job_state *r;
 	struct push p;
 	uint64_t time;
 };
@@ -65,19 +64,17 @@ struct fixing {
 static int put_fixed_time(struct archive *a, void *arg)
 {
 	const struct fixing *x = arg;
-	struct job_state in_edit = *x->r;
 
-	in_edit.a = a;
-	return backup_fix_time(&in_edit, x->time, push_newest(&x->p));
+	return backup_enter(a, x->r, x->time, push_newest(&x->p), false);
 }
 
 /*
  * The step with the time shares the commit that makes this time restorable.  *due: a partition is due for a snapshot.
  */
-static int fix_time(struct archive *a, struct job_state *r, const char *table, bool *due)
+static int fix_time(struct archive *a, struct job_state *r, bool *due)
 {
 	struct fixing x = { r, { .edit = put_fixed_time, .arg = &x }, 0 };
-	int code = capture_table(a, table, attr_number(r->asked, "Table"), &x.p, &x.time);
+	int code = capture_table(a, r->table, attr_number(r->asked, "Table"), &x.p, &x.time);
 
 	if (code == 0) {
 		r->steps++;
@@ -91,11 +88,11 @@ static int fix_time(struct archive *a, struct job_state *r, const char *table, b
 }
 
 /* Read the table as of the fixed time.  *is_lost: as for mend_read. */
-static int finish_at_fixed_time(struct archive *a, struct job_state *r, const char *table, bool due, bool *is_lost)
+static int finish_at_fixed_time(struct archive *a, struct job_state *r, bool due, bool *is_lost)
 {
 	uint64_t id = attr_number(r->asked, "Table");
-	struct mend_backup b = { .r = r };
-	int code = backup_fixed_time(r, &b.time, &b.finished);
+	int code = job_state_load_step(r, r->steps);
+	struct mend_backup b = { r, attr_number(r->step, "Time"), .finished = attr_number(r->step, "Finished") };
 
 	if (code == 0)
 		code = findings_hash(a, &b.findings);
@@ -104,7 +101,7 @@ static int finish_at_fixed_time(struct archive *a, struct job_state *r, const ch
 	if (code != 0)
 		return code;
 	if (due)
-		push_until(a, bytes_str(table), id, b.time); /* takes the snapshots, for the sake of later backups */
+		push_until(a, bytes_str(r->table), id, b.time); /* takes the snapshots, for the sake of later backups */
 	return mend_finish_backup(&b);
 }
 
@@ -129,17 +126,17 @@ static int archive_last_writes(struct archive *a, const struct job_state *r, str
 }
 
 /* Archive all writes so far, and read them. */
-static int finish_at_present(struct archive *a, struct job_state *r, const char *table, bool *is_lost)
+static int finish_at_present(struct archive *a, struct job_state *r, bool *is_lost)
 {
 	struct push p = { .restorable_time = 0 };
 	struct mend_backup b = { .r = r };
-	int code = push_begin(a, table, &p);
+	int code = push_begin(a, r->table, &p);
 
 	*is_lost = false;
 	if (code == 0)
 		code = findings_hash(a, &b.findings);
 	if (code == 0 && p.location.table.id != attr_number(r->asked, "Table"))
-		code = archive_error(a, DDB_EXIT_NEGATIVE, "table %s was deleted and created again", table);
+		code = archive_error(a, DDB_EXIT_NEGATIVE, "table %s was deleted and created again", r->table);
 	if (code == 0 && is_system(r))
 		code = archive_last_writes(a, r, &p, &b.time, is_lost);
 	else if (code == 0 && (code = push_finalize(a, &p, &b.time)) == 0)
@@ -156,23 +153,18 @@ static int finish_at_present(struct archive *a, struct job_state *r, const char 
 /* A system backup has no fixed time, because it is to have the last writes before the table is deleted. */
 static int make_backup(struct archive *a, struct job_state *r, bool time_only)
 {
-	struct bytes is = object_bytes(r->asked, "TableName");
-	char table[NAMESPACE_NAME_MAX + 1];
 	bool due = true, is_lost = false;
-	int code, lock;
+	int lock, code = r->steps == 0 && !is_system(r) ? fix_time(a, r, &due) : 0;
 
-	snprintf(table, sizeof table, "%.*s", BYTES_ARG(is));
-	code = r->steps == 0 && !is_system(r) ? fix_time(a, r, table, &due) : 0;
 	if (code != 0 || time_only)
 		return code;
 	progress_set_waiting(true);
-	lock = push_lock(a, table);
+	lock = push_lock(a, r->table);
 	progress_set_waiting(false);
 	do {
-		code = r->steps > 0 ? finish_at_fixed_time(a, r, table, due, &is_lost)
-		                    : finish_at_present(a, r, table, &is_lost);
+		code = r->steps > 0 ? finish_at_fixed_time(a, r, due, &is_lost) : finish_at_present(a, r, &is_lost);
 		if (is_lost) /* but the table has been repaired */
-			code = finish_at_present(a, r, table, &is_lost);
+			code = finish_at_present(a, r, &is_lost);
 	} while (code == MEND_READ_AGAIN);
 	push_unlock(lock);
 	return code;

@@ -1,16 +1,12 @@
 /* ddb-archive export: writes a table to a bucket, in DynamoDB's export format. */
-#include <stdio.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cmd.h"
 #include "data/attr.h"
-#include "data/table.h"
 #include "export/export.h"
 #include "format/object.h"
 #include "pitr/history.h"
@@ -47,16 +43,12 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 {
 	const struct job_notice job = { .kind = EXPORT_KIND, .id = id, .table = bytes_str(q->table), .holds = true };
 	uint64_t now = clock_wall_us();
-	struct buf arn = { 0 };
 	struct item_build b;
 	int code = 0;
 
-	table_arn(&arn, a->cluster.region, cluster_account(&a->cluster), bytes_str(q->table));
-	buf_fmt(&arn, "/" EXPORT_KIND "/%s", id);
 	item_build_init(&b);
 	item_build_item(&b);
-	attr_put_s(&b, "ExportArn", buf_view(&arn));
-	object_put_str(&b, "TableName", q->table);
+	job_state_put_request(&b, a, EXPORT_KIND, id, job.table);
 	object_put_str(&b, "Type", q->from != NULL ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
 	object_put_str(&b, "Format", formats[q->format]);
 	object_put_str(&b, "Bucket", q->bucket);
@@ -65,7 +57,6 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 		object_put_str(&b, "View", views[q->view]);
 	if (q->inexact)
 		attr_put_u64(&b, "Inexact", 1);
-	attr_put_u64(&b, "Started", now / 1000);
 	if (!put_time(&b, "From", q->from, now) || !put_time(&b, q->from != NULL ? "To" : "Time", q->time, now))
 		code = DDB_EXIT_USAGE;
 	item_build_close(&b);
@@ -74,7 +65,6 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 	else if (code == 0)
 		code = job_state_create(a, EXPORT_KIND, id, &b);
 	item_build_fini(&b);
-	buf_fini(&arn);
 	return code;
 }
 
@@ -98,9 +88,9 @@ static int print_manifest(struct archive *a, const char *id)
 }
 
 /* The first step archives the table's last writes.  From then on the export needs only the archive. */
-static int take_first_step(struct job_state *r, const struct archive_options *o, const char *id)
+static int take_first_step(struct job_state *r, const struct archive_options *o)
 {
-	struct reporter *reporter = reporter_open(r->a, (struct reporter_subject){ .kind = EXPORT_KIND, .id = id });
+	struct reporter *reporter = reporter_open(r->a, (struct reporter_subject){ .kind = EXPORT_KIND, .id = r->id });
 	int code = export_run(r, o, true);
 
 	reporter_close(reporter);
@@ -115,7 +105,7 @@ static int continue_export(struct archive *a, const struct archive_options *o, c
 	bool is_lost = code == DDB_EXIT_NEGATIVE && job_is_child();
 
 	if (code == 0 && !r.is_done && give_up == NULL && r.steps == 0)
-		code = take_first_step(&r, o, id);
+		code = take_first_step(&r, o);
 	if ((code == 0 || r.is_done || is_lost || give_up != NULL) && control_plane_is_up(a))
 		job_notice_end(a, &(struct job_notice){ .kind = EXPORT_KIND, .id = id });
 	if (code == 0 && r.is_done)
@@ -160,17 +150,12 @@ int cmd_export(int argc, char **argv)
 	char id[JOB_STATE_ID_MAX];
 	struct archive a;
 
-	if (wanted != NULL && !job_state_is_id(wanted))
-		opt_fail(&usage, "--record %s: an id has up to %d characters of 0-9, a-z and -", wanted,
-		         JOB_STATE_ID_MAX - 1);
+	cmd_record_id(&usage, wanted, id);
 	if (wanted == NULL && (i == argc || q.bucket == NULL))
 		opt_fail(&usage, "a table and --bucket are needed");
 	if (q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix)))
 		opt_fail(&usage, "--prefix must be UTF-8");
 	q.table = argv[i];
-	job_state_id(id);
-	if (wanted != NULL)
-		snprintf(id, sizeof id, "%s", wanted);
 	code = timeline_enter(&a, &o);
 	if (code == 0 && i < argc && q.bucket != NULL && !job_state_exists(&a, EXPORT_KIND, id))
 		code = create_record(&a, &q, id);

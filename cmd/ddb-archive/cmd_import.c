@@ -1,17 +1,14 @@
 /* ddb-archive import: creates a table from files in a bucket. */
 #include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "cmd.h"
 #include "data/attr.h"
-#include "data/table.h"
 #include "format/object.h"
 #include "import/import.h"
 #include "os/privilege.h"
@@ -32,28 +29,17 @@ struct import_args {
 /* path: a file, or "-" for standard input. */
 static bool read_definition(const char *path, struct item_build *b)
 {
-	bool standard = strcmp(path, "-") == 0, fine = false;
+	struct buf text = { .max = DEFINITION_BYTES_MAX }, why = { 0 };
 	struct privilege turn = privilege_for_file(path);
-	FILE *f = standard ? stdin : fopen(path, "re");
-	struct buf text, why = { 0 };
-	uint8_t *room;
+	bool fine = (strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, &text) : file_read(path, &text)) == 0;
 
+	if (!fine)
+		buf_str(&why, errno == EFBIG ? "too large for a table's description" : strerror(errno));
 	privilege_end(&turn);
-	buf_init(&text, DEFINITION_BYTES_MAX);
-	while (f != NULL && !feof(f) && !ferror(f) && (room = buf_room(&text, 4096)) != NULL)
-		text.n += fread(room, 1, 4096, f);
-	if (f == NULL || ferror(f)) {
-		buf_str(&why, strerror(errno));
-	} else if (text.over) {
-		buf_str(&why, "too large for a table's description");
-	} else {
-		text_decode(&text);
-		fine = import_define(b, buf_view(&text), &why);
-	}
+	text_decode(&text);
+	fine = fine && import_define(b, buf_view(&text), &why);
 	if (!fine)
 		log_err("%s: %.*s", path, BYTES_ARG(why));
-	if (f != NULL && !standard)
-		fclose(f);
 	buf_fini(&text);
 	buf_fini(&why);
 	return fine;
@@ -72,7 +58,6 @@ static void put_headers(struct item_build *b, const char *headers)
 static int create_import_record(struct archive *a, const struct import_args *q, const char *id)
 {
 	struct item_build definition, b;
-	struct buf arn = { 0 };
 	int code = 0;
 
 	item_build_init(&definition);
@@ -80,11 +65,8 @@ static int create_import_record(struct archive *a, const struct import_args *q, 
 	if (!read_definition(q->definition, &definition)) {
 		code = DDB_EXIT_USAGE;
 	} else {
-		table_arn(&arn, a->cluster.region, cluster_account(&a->cluster),
-		          object_bytes(item_build_view(&definition), "TableName"));
-		buf_fmt(&arn, "/" IMPORT_KIND "/%s", id);
 		item_build_item(&b);
-		attr_put_s(&b, "ImportArn", buf_view(&arn));
+		job_state_put_request(&b, a, IMPORT_KIND, id, object_bytes(item_build_view(&definition), "TableName"));
 		item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, item_build_view(&definition));
 		object_put_str(&b, "Format", input_formats[q->format]);
 		object_put_str(&b, "Compression", compressions[q->compression]);
@@ -95,13 +77,11 @@ static int create_import_record(struct archive *a, const struct import_args *q, 
 		if (q->headers != NULL)
 			put_headers(&b, q->headers);
 		attr_put_bool(&b, "FilesNeeded", true);
-		attr_put_u64(&b, "Started", clock_wall_us() / 1000);
 		item_build_close(&b);
 		code = job_state_create(a, IMPORT_KIND, id, &b);
 	}
 	item_build_fini(&definition);
 	item_build_fini(&b);
-	buf_fini(&arn);
 	return code;
 }
 
@@ -141,9 +121,7 @@ int cmd_import(int argc, char **argv)
 
 	opt_parse(&usage, argc, argv);
 	whole = q.bucket != NULL && q.definition != NULL;
-	if (wanted != NULL && !job_state_is_id(wanted))
-		opt_fail(&usage, "--record %s: an id has up to %d characters of 0-9, a-z and -", wanted,
-		         JOB_STATE_ID_MAX - 1);
+	cmd_record_id(&usage, wanted, id);
 	if (wanted == NULL && !whole)
 		opt_fail(&usage, "--bucket and --table are needed");
 	if ((q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix))) ||
@@ -153,9 +131,6 @@ int cmd_import(int argc, char **argv)
 		q.delimiter = "\t";
 	if (q.delimiter != NULL && (strlen(q.delimiter) != 1 || strchr(DELIMITERS, q.delimiter[0]) == NULL))
 		opt_fail(&usage, "--delimiter %s: it must be one of , ; : | a blank, or tab", q.delimiter);
-	job_state_id(id);
-	if (wanted != NULL)
-		snprintf(id, sizeof id, "%s", wanted);
 	code = timeline_enter(&a, &o);
 	if (code == 0 && whole && !job_state_exists(&a, IMPORT_KIND, id))
 		code = create_import_record(&a, &q, id);

@@ -31,7 +31,6 @@
 
 struct bulk_put {
 	struct job_state *r;
-	const char *id;
 	uint64_t worker; /* identifies this host and home */
 	struct import_sources from;
 	struct import_format format;
@@ -60,8 +59,7 @@ struct bulk_put {
 /* Only the event of a loss waits for an autoadmin that is away. */
 static void tell_event(const struct bulk_put *m, bool loss, const char *what, struct bytes detail)
 {
-	char *text = mem_fmt("table %.*s: bulk put %s %s%.*s", BYTES_ARG(object_bytes(m->r->asked, "TableName")), m->id,
-	                     what, BYTES_ARG(detail));
+	char *text = mem_fmt("table %s: bulk put %s %s%.*s", m->r->table, m->r->id, what, BYTES_ARG(detail));
 
 	rpc_admin_tell(m->r->a->link, &m->r->a->cluster,
 	               &(struct rpc_admin){
@@ -85,26 +83,22 @@ static void put_counters(const struct bulk_put *m, struct item_build *b)
 
 static int put_step(struct bulk_put *m)
 {
-	struct item_build b;
+	struct item_build *b = &m->r->head;
 	int code;
 
-	item_build_init(&b);
-	item_build_item(&b);
-	put_counters(m, &b);
-	attr_put_u64(&b, "Files", m->file);
-	attr_put_u64(&b, "Records", m->records);
-	attr_put_u64(&b, "Line", m->line);
-	attr_put_u64(&b, "Listing", m->listing);
-	attr_put_u64(&b, "ErrorFiles", m->report.of[BULK_REPORT_ERRORS].files);
-	attr_put_u64(&b, "ConditionFiles", m->report.of[BULK_REPORT_CONDITIONS].files);
-	item_build_name(&b, BYTES_LIT("Broken")), item_build_b(&b, buf_view(&m->broken));
+	put_counters(m, b);
+	attr_put_u64(b, "Files", m->file);
+	attr_put_u64(b, "Records", m->records);
+	attr_put_u64(b, "Line", m->line);
+	attr_put_u64(b, "Listing", m->listing);
+	attr_put_u64(b, "ErrorFiles", m->report.of[BULK_REPORT_ERRORS].files);
+	attr_put_u64(b, "ConditionFiles", m->report.of[BULK_REPORT_CONDITIONS].files);
+	item_build_name(b, BYTES_LIT("Broken")), item_build_b(b, buf_view(&m->broken));
 	if (m->stopping && m->read >= m->repeated_until)
-		attr_put_u64(&b, "Stopped", 1);
-	attr_put_u64(&b, "Worker", m->worker);
-	attr_put_u64(&b, "Time", clock_wall_us() / 1000);
-	item_build_close(&b);
-	code = job_state_step(m->r, &b);
-	item_build_fini(&b);
+		attr_put_u64(b, "Stopped", 1);
+	attr_put_u64(b, "Worker", m->worker);
+	attr_put_u64(b, "Time", clock_wall_us() / 1000);
+	code = job_state_step(m->r);
 	m->stepped_ms = clock_ms();
 	m->stepped_read = m->read;
 	return code;
@@ -116,7 +110,7 @@ static int resume_from(struct bulk_put *m, struct bytes step)
 
 	if (attr_number(step, "Worker") != m->worker && then_ms + ABANDONED_MS > now_ms &&
 	    then_ms < now_ms + ABANDONED_MS)
-		return archive_error(m->r->a, DDB_EXIT_BUSY, "bulk put %s: another host is running it", m->id);
+		return archive_error(m->r->a, DDB_EXIT_BUSY, "bulk put %s: another host is running it", m->r->id);
 	m->file = attr_number(step, "Files");
 	m->records = attr_number(step, "Records");
 	m->line = attr_number(step, "Line");
@@ -133,18 +127,6 @@ static int resume_from(struct bulk_put *m, struct bytes step)
 	return 0;
 }
 
-static int load_step(struct bulk_put *m)
-{
-	struct buf raw = { 0 };
-	struct bytes head;
-	int code = m->r->steps > 0 ? job_state_last(m->r, &raw, &head) : 0;
-
-	if (code == 0 && m->r->steps > 0)
-		code = resume_from(m, head);
-	buf_fini(&raw);
-	return code;
-}
-
 static bool is_step_due(const struct bulk_put *m, uint64_t now_ms)
 {
 	uint64_t since_ms = now_ms - m->stepped_ms;
@@ -153,17 +135,10 @@ static bool is_step_due(const struct bulk_put *m, uint64_t now_ms)
 	       (since_ms >= LOOK_MS + (now_ms - m->begun_ms) / 10 && now_ms >= m->r->pause_until_ms);
 }
 
-static int flush_report(struct bulk_put *m)
-{
-	enum repo_result r = bulk_report_flush(&m->report);
-
-	return r == REPO_OK ? 0 : export_target_failed(m->r, m->report.bucket.repo, r);
-}
-
 /* The report's files come first, so that no step passes a record that is missing from them. */
 static int take_step(struct bulk_put *m)
 {
-	int code = flush_report(m);
+	int code = bulk_report_flush(&m->report);
 
 	fault_hit("bulk.step");
 	return code == 0 ? put_step(m) : code;
@@ -173,7 +148,7 @@ static int take_step(struct bulk_put *m)
 
 static int check_cancelled(struct bulk_put *m)
 {
-	if (timeline_refresh(m->r->a) != 0 || !job_state_is_cancelled(m->r->a, JOB_STATE_BULK, m->id))
+	if (timeline_refresh(m->r->a) != 0 || !job_state_is_cancelled(m->r->a, JOB_STATE_BULK, m->r->id))
 		return 0;
 	return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "RequestCancelled",
 	                      "the bulk put was cancelled; the items that it has written stay");
@@ -182,7 +157,7 @@ static int check_cancelled(struct bulk_put *m)
 /* Returns the write request units that the put has used. */
 static uint64_t count_put(struct bulk_put *m, const struct bulk_round_put *p)
 {
-	struct bulk_report_record x = { m->from.v[m->file].name, p->line, buf_view(&p->item) };
+	struct bulk_report_record x = { m->from.v[m->file].name, p->line, .item = buf_view(&p->item) };
 	const char *message = result_info(p->result)->message;
 
 	m->read++;
@@ -190,10 +165,12 @@ static uint64_t count_put(struct bulk_put *m, const struct bulk_round_put *p)
 	m->line = p->line;
 	if (p->result == RESULT_CONDITION_FAILED) {
 		m->conditions_failed++;
-		bulk_report_condition(&m->report, &x, p->written.attributes);
+		x.existing = p->written.attributes;
+		bulk_report_add(&m->report, BULK_REPORT_CONDITIONS, &x);
 	} else if (p->result != RESULT_OK) {
 		m->errors++;
-		bulk_report_error(&m->report, &x, message != NULL ? bytes_str(message) : p->written.text);
+		x.why = message != NULL ? bytes_str(message) : p->written.text;
+		bulk_report_add(&m->report, BULK_REPORT_ERRORS, &x);
 		return 0;
 	}
 	return bulk_usage_add(&m->usage, &m->round.indexes, &p->written);
@@ -242,7 +219,7 @@ static int write_round(struct bulk_put *m)
 	for (size_t i = 0; i < m->round.n && code == 0; i++) {
 		units += count_put(m, &m->round.put[i]);
 		if (bulk_report_is_full(&m->report))
-			code = flush_report(m);
+			code = bulk_report_flush(&m->report);
 	}
 	if (m->units_max > 0)
 		m->due_us += units * 1000000 / m->units_max;
@@ -310,7 +287,7 @@ static int read_file(struct bulk_put *m)
 		m->offset = import_source_offset(&d);
 		if (d.result != REPO_OK)
 			code = d.result == REPO_ABSENT ? fail_modified(m)
-			                               : export_target_failed(m->r, d.bucket, d.result);
+			                               : export_target_check(m->r, d.bucket, d.result);
 		else if (seen++ >= skip)
 			code = add_record(m, &f, r);
 	}
@@ -426,14 +403,13 @@ static int put_files(struct bulk_put *m)
 	r = end_report(m);
 	if (r != REPO_OK && code != 0)
 		log_err("the report is incomplete: %s", repo_why(m->report.bucket.repo));
-	return r != REPO_OK && code == 0 ? export_target_failed(m->r, m->report.bucket.repo, r) : code;
+	return code != 0 ? code : export_target_check(m->r, m->report.bucket.repo, r);
 }
 
 /* A cancellation outranks every other outcome, because its client has been told CANCELLING. */
 static int end_job(struct bulk_put *m, int code)
 {
-	int cancelled = check_cancelled(m), result;
-	struct item_build end;
+	int cancelled = check_cancelled(m);
 	char *counts;
 
 	code = cancelled != 0 ? cancelled : code;
@@ -443,12 +419,8 @@ static int end_job(struct bulk_put *m, int code)
 	if (code != DDB_EXIT_UNAVAILABLE)
 		tell_event(m, false, code == 0 ? "has completed: " : "has stopped: ", bytes_str(counts));
 	free(counts);
-	item_build_init(&end);
-	item_build_item(&end);
-	put_counters(m, &end);
-	result = job_state_done(m->r, code, &end);
-	item_build_fini(&end);
-	return result;
+	put_counters(m, &m->r->head);
+	return job_state_done(m->r, code);
 }
 
 static uint64_t worker_of(const struct archive *a)
@@ -480,13 +452,14 @@ int bulk_put_run(struct job_state *r, const struct archive_options *o)
 	int code;
 
 	m->r = m->round.r = r;
-	m->id = strrchr(r->dir, '/') + 1;
 	m->worker = worker_of(r->a);
 	m->hasher = key_hasher_new();
 	item_build_init(&m->item);
 	import_condition_init(&m->condition);
 	job_defer_stop();
-	code = load_step(m);
+	code = job_state_load_step(r, r->steps);
+	if (code == 0 && r->steps > 0)
+		code = resume_from(m, r->step);
 	if (code == 0) {
 		code = begin_job(m, o);
 		if (code == 0)

@@ -1,15 +1,13 @@
 #include "bulk/bulk_report.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/escape.h"
 #include "base/mem.h"
 #include "data/attr.h"
-#include "export/export_file.h"
-#include "format/object.h"
 #include "json/djson.h"
+
+#define NUMBER_DIGITS 5
 
 static const struct {
 	const char *type, *folder;
@@ -18,83 +16,43 @@ static const struct {
 	[BULK_REPORT_CONDITIONS] = { "CONDITION_CHECK_FAILURE", "condition-check-failures" },
 };
 
-static char *folder_of(const struct bulk_report *p, size_t kind)
+static bool is_requested(struct bytes output, size_t kind)
 {
-	return mem_fmt("%s-0/output/%s/", p->stem, kinds[kind].folder);
-}
+	struct value v;
 
-static char *name_of(const struct bulk_report *p, size_t kind, uint64_t number)
-{
-	char *folder = folder_of(p, kind), *name = mem_fmt("%soutput-%05" PRIu64 ".json.gz", folder, number);
-
-	free(folder);
-	return name;
-}
-
-struct leftovers {
-	struct repo *bucket;
-	uint64_t from; /* the number of the first */
-	enum repo_result result;
-};
-
-static bool delete_leftover(void *arg, const char *name, uint64_t bytes)
-{
-	struct leftovers *l = arg;
-
-	(void)bytes;
-	if (strtoull(strrchr(name, '-') + 1, NULL, 10) >= l->from)
-		l->result = repo_delete(l->bucket, name);
-	return l->result == REPO_OK;
-}
-
-/* Delete what an earlier process has written after its last step. */
-static enum repo_result delete_leftovers(const struct bulk_report *p)
-{
-	enum repo_result r = repo_delete(p->bucket.repo, p->manifest);
-
-	for (size_t k = 0; k < BULK_REPORT_KINDS && r == REPO_OK; k++) {
-		struct leftovers l = { p->bucket.repo, p->of[k].files, REPO_OK };
-		char *folder = folder_of(p, k);
-
-		r = repo_list(p->bucket.repo, folder, NULL, delete_leftover, &l);
-		r = r != REPO_OK ? r : l.result;
-		free(folder);
-	}
-	return r;
+	for (struct item_iter it = attr_iter(output, "Types"); item_next_value(&it, &v);)
+		if (bytes_is(v.body, kinds[kind].type))
+			return true;
+	return false;
 }
 
 int bulk_report_open(struct bulk_report *p, struct job_state *r, const struct archive_options *o, bool resumed)
 {
-	struct bytes output = attr_map(r->asked, "Output"), prefix = object_bytes(output, "Prefix");
-	struct value types, v;
-	enum repo_result result;
-	char *started;
-	int code;
+	char *folder = mem_fmt(IMPORT_SOURCE_REPORTS "%s:%s", cluster_account(&r->a->cluster), r->id);
+	struct bytes output = attr_map(r->asked, "Output");
+	int code = export_target_begin(r, o, output, folder, &p->bucket);
 
-	if (item_get(output, BYTES_LIT("Types"), &types) && types.tag == ITEM_L)
-		for (struct item_iter it = item_iter(types.body); item_next_value(&it, &v);)
-			for (size_t k = 0; k < BULK_REPORT_KINDS; k++)
-				p->of[k].wanted |= bytes_is(v.body, kinds[k].type);
-	while (prefix.n > 0 && prefix.p[prefix.n - 1] == '/')
-		prefix.n--;
-	p->stem = mem_fmt("%.*s%s" IMPORT_SOURCE_REPORTS "%s:%s", BYTES_ARG(prefix), prefix.n > 0 ? "/" : "",
-	                  cluster_account(&r->a->cluster), strrchr(r->dir, '/') + 1);
-	p->manifest = mem_fmt("%s/manifest-files.json", p->stem);
-	started = mem_fmt("%s/_started", p->stem);
-	code = export_target_open(r, o, output, started, true, &p->bucket);
-	if (code == 0)
-		code = export_file_put(r, p->bucket.repo, started, BYTES_NONE);
-	if (code == 0 && resumed && (result = delete_leftovers(p)) != REPO_OK)
-		code = export_target_failed(r, p->bucket.repo, result);
-	free(started);
+	p->r = r;
+	p->manifest = mem_fmt("%s/manifest-files.json", p->bucket.folder);
+	if (code == 0 && resumed)
+		code = export_target_check(r, p->bucket.repo, repo_delete(p->bucket.repo, p->manifest));
+	for (size_t k = 0; k < BULK_REPORT_KINDS && code == 0; k++) {
+		char *stem = mem_fmt("%s-0/output/%s/output-", p->bucket.folder, kinds[k].folder);
+
+		p->wanted[k] = is_requested(output, k);
+		p->of[k] = (struct export_file){ p->bucket.repo, stem, "json.gz", NUMBER_DIGITS,
+			                         .files = p->of[k].files };
+		if (resumed)
+			code = export_target_check(r, p->bucket.repo, export_file_clean(&p->of[k]));
+	}
+	free(folder);
 	return code;
 }
 
 void bulk_report_close(struct bulk_report *p)
 {
 	for (size_t k = 0; k < BULK_REPORT_KINDS; k++)
-		buf_fini(&p->of[k].text);
-	free(p->stem);
+		export_file_fini(&p->of[k]);
 	free(p->manifest);
 	export_target_close(&p->bucket);
 }
@@ -126,32 +84,21 @@ static void end_line(struct json_write *w)
 	buf_u8(w->b, '\n');
 }
 
-static void add_report_line(struct bulk_report_lines *to, const struct bulk_report_record *x, struct bytes why,
-                            struct bytes existing)
+void bulk_report_add(struct bulk_report *p, enum bulk_report_kind kind, const struct bulk_report_record *x)
 {
 	struct json_write w;
 
-	if (!to->wanted)
+	if (!p->wanted[kind])
 		return;
-	w = begin_line(&to->text, x->file);
+	w = begin_line(&p->of[kind].text, x->file);
 	json_put_u64(&w, "line", x->line);
-	if (why.n > 0)
-		write_text(&w, "errorMessage", why);
+	if (x->why.n > 0)
+		write_text(&w, "errorMessage", x->why);
 	if (x->item.n > 0)
 		json_write_name(&w, "Item"), djson_write_item(&w, x->item);
-	if (existing.n > 0)
-		json_write_name(&w, "ExistingItem"), djson_write_item(&w, existing);
+	if (x->existing.n > 0)
+		json_write_name(&w, "ExistingItem"), djson_write_item(&w, x->existing);
 	end_line(&w);
-}
-
-void bulk_report_error(struct bulk_report *p, const struct bulk_report_record *x, struct bytes why)
-{
-	add_report_line(&p->of[BULK_REPORT_ERRORS], x, why, BYTES_NONE);
-}
-
-void bulk_report_condition(struct bulk_report *p, const struct bulk_report_record *x, struct bytes existing)
-{
-	add_report_line(&p->of[BULK_REPORT_CONDITIONS], x, BYTES_NONE, existing);
 }
 
 bool bulk_report_is_full(const struct bulk_report *p)
@@ -161,32 +108,19 @@ bool bulk_report_is_full(const struct bulk_report *p)
 
 /* --- files -------------------------------------------------------------------------------------------------------- */
 
-static enum repo_result flush_kind(struct bulk_report *p, size_t kind)
+static enum repo_result write_files(struct bulk_report *p)
 {
-	struct bulk_report_lines *l = &p->of[kind];
-	struct buf zipped = { 0 };
-	enum repo_result r;
-	char *name;
+	enum repo_result r = REPO_OK;
 
-	if (l->text.n == 0)
-		return REPO_OK;
-	name = name_of(p, kind, l->files);
-	export_file_gzip(buf_view(&l->text), &zipped);
-	r = repo_put(p->bucket.repo, name, buf_view(&zipped));
-	if (r == REPO_OK) {
-		l->files++;
-		buf_clear(&l->text);
-	}
-	buf_fini(&zipped);
-	free(name);
+	for (size_t k = 0; k < BULK_REPORT_KINDS && r == REPO_OK; k++)
+		if (p->of[k].text.n > 0)
+			r = export_file_write(&p->of[k]);
 	return r;
 }
 
-enum repo_result bulk_report_flush(struct bulk_report *p)
+int bulk_report_flush(struct bulk_report *p)
 {
-	enum repo_result r = flush_kind(p, BULK_REPORT_ERRORS);
-
-	return r == REPO_OK ? flush_kind(p, BULK_REPORT_CONDITIONS) : r;
+	return export_target_check(p->r, p->bucket.repo, write_files(p));
 }
 
 static void list_source(struct buf *out, const struct import_source *s, uint64_t lines)
@@ -211,7 +145,7 @@ static void list_source(struct buf *out, const struct import_source *s, uint64_t
 static void list_outputs(struct buf *out, const struct bulk_report *p, size_t kind)
 {
 	for (uint64_t i = 0; i < p->of[kind].files; i++) {
-		char *name = name_of(p, kind, i);
+		char *name = export_file_name(&p->of[kind], i);
 		struct json_write w = begin_line(out, name);
 
 		json_put_str(&w, "outputType", kinds[kind].type);
@@ -222,7 +156,7 @@ static void list_outputs(struct buf *out, const struct bulk_report *p, size_t ki
 
 enum repo_result bulk_report_end(struct bulk_report *p, const struct import_sources *from, const uint64_t *lines)
 {
-	enum repo_result r = bulk_report_flush(p);
+	enum repo_result r = write_files(p);
 	struct buf text = { 0 };
 
 	if (r != REPO_OK)

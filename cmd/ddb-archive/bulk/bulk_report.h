@@ -5,6 +5,7 @@
 #ifndef ARCHIVE_BULK_BULK_REPORT_H
 #define ARCHIVE_BULK_BULK_REPORT_H
 
+#include "export/export_file.h"
 #include "import/import_source.h"
 
 #define BULK_REPORT_BYTES ((size_t)8 << 20) /* of lines, at which a flush is due */
@@ -13,20 +14,19 @@
 enum bulk_report_kind { BULK_REPORT_ERRORS, BULK_REPORT_CONDITIONS, BULK_REPORT_KINDS };
 
 struct bulk_report {
-	struct export_target bucket;
-	char *stem; /* PREFIX/AWSDynamoDB/BulkOperation/ACCOUNT:ID */
+	struct job_state *r;
+	struct export_target bucket; /* its folder is PREFIX/AWSDynamoDB/BulkOperation/ACCOUNT:ID */
 	char *manifest;
-	struct bulk_report_lines {
-		bool wanted;
-		struct buf text;
-		uint64_t files; /* written so far */
-	} of[BULK_REPORT_KINDS];
+	bool wanted[BULK_REPORT_KINDS];
+	struct export_file of[BULK_REPORT_KINDS];
 };
 
 struct bulk_report_record {
 	const char *file;
 	uint64_t line;
-	struct bytes item; /* empty: the record could not be read */
+	struct bytes item;     /* empty: the record could not be read */
+	struct bytes why;      /* of an error */
+	struct bytes existing; /* after a failed condition: the item in the table, if there is one */
 };
 
 /*
@@ -38,11 +38,9 @@ struct bulk_report_record {
 int bulk_report_open(struct bulk_report *p, struct job_state *r, const struct archive_options *o, bool resumed);
 void bulk_report_close(struct bulk_report *p);
 
-void bulk_report_error(struct bulk_report *p, const struct bulk_report_record *x, struct bytes why);
-/* existing: the item in the table; empty if there is none. */
-void bulk_report_condition(struct bulk_report *p, const struct bulk_report_record *x, struct bytes existing);
+void bulk_report_add(struct bulk_report *p, enum bulk_report_kind kind, const struct bulk_report_record *x);
 bool bulk_report_is_full(const struct bulk_report *p);
-enum repo_result bulk_report_flush(struct bulk_report *p);
+int bulk_report_flush(struct bulk_report *p); /* returns as bulk_report_open does */
 
 /* Flush, and write the manifest.  lines: for each source, how many of its lines are processed, or BULK_REPORT_ALL. */
 enum repo_result bulk_report_end(struct bulk_report *p, const struct import_sources *from, const uint64_t *lines);

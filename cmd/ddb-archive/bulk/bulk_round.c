@@ -1,13 +1,9 @@
 #include "bulk/bulk_round.h"
 
-#include <stdlib.h>
-
 #include "base/exit.h"
-#include "base/mem.h"
 #include "data/attr.h"
 #include "data/global.h"
 #include "data/namespace.h"
-#include "format/object.h"
 #include "run/control_plane.h"
 
 #define PATIENCE_MS 30000 /* for one round */
@@ -37,15 +33,9 @@ static int check_table(struct bulk_round *w, const char *name, enum result locat
 
 int bulk_round_locate(struct bulk_round *w)
 {
-	struct bytes table = object_bytes(w->r->asked, "TableName");
-	char *name = mem_copy(table.p, table.n);
-	int code;
-
 	locate_fini(&w->to);
 	index_set_fini(&w->indexes);
-	code = check_table(w, name, locate_table(w->r->a->link, &w->r->a->cluster, name, &w->to));
-	free(name);
-	return code;
+	return check_table(w, w->r->table, locate_table(w->r->a->link, &w->r->a->cluster, w->r->table, &w->to));
 }
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */

@@ -1,8 +1,8 @@
 #include "export/export.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/mem.h"
@@ -10,6 +10,7 @@
 #include "data/attr.h"
 #include "export/export_data.h"
 #include "export/export_file.h"
+#include "export/export_target.h"
 #include "expr/expr_eval.h"
 #include "format/inventory.h"
 #include "format/object.h"
@@ -21,41 +22,24 @@
 #include "run/job.h"
 #include "timeline/timeline.h"
 
-struct export
-{
+struct export_job {
 	struct job_state *r;
 	struct export_target bucket;
 	struct pitr pitr;
-	char *root, *dir; /* PREFIX/AWSDynamoDB, and this export's folder in it */
-	const char *id;
 	struct export_data data;
-	bool time_only;
-	uint64_t version; /* of the definition whose partitions are the steps */
 	uint64_t items, bytes, ended;
 	struct buf files; /* manifest-files.json */
 };
 
-static bool request_has(const struct export *e, const char *name, const char *value)
+static bool request_has(const struct export_job *e, const char *name, const char *value)
 {
 	return bytes_is(object_bytes(e->r->asked, name), value);
 }
 
 /* --- times -------------------------------------------------------------------------------------------------------- */
 
-static int load_times(void *arg, struct bytes head)
-{
-	struct export *e = arg;
-
-	if (e->data.time == 0) {
-		e->data.from = attr_number(head, "From");
-		e->data.time = attr_number(head, "Time");
-		e->version = attr_number(head, "Version");
-	}
-	return 0;
-}
-
 /* A time that the request names must also be exact, unless it says otherwise. */
-static int check_time(struct export *e, const char *attribute, uint64_t time)
+static int check_time(struct export_job *e, const char *attribute, uint64_t time)
 {
 	bool is_exact = attr_number(e->r->asked, attribute) > 0 && attr_number(e->r->asked, "Inexact") == 0;
 	int code = history_check(e->r->a, &e->pitr.coverage, e->pitr.table.name,
@@ -69,14 +53,15 @@ static int check_time(struct export *e, const char *attribute, uint64_t time)
 }
 
 /* The first step records the times and the partitions, so that a resumed export writes the same data. */
-static int fix_times(struct export *e, const char *table)
+static int fix_times(struct export_job *e)
 {
-	struct item_build b;
 	int code;
 
 	if (e->r->steps > 0) {
-		code = job_state_steps(e->r, load_times, e);
-		return code == 0 ? pitr_version(e->r->a, e->version, &e->pitr) : code;
+		code = job_state_load_step(e->r, 1);
+		e->data.from = attr_number(e->r->step, "From");
+		e->data.time = attr_number(e->r->step, "Time");
+		return code == 0 ? pitr_version(e->r->a, attr_number(e->r->step, "Version"), &e->pitr) : code;
 	}
 	e->data.from = attr_number(e->r->asked, "From");
 	e->data.time = attr_number(e->r->asked, e->data.changes ? "To" : "Time");
@@ -89,17 +74,12 @@ static int fix_times(struct export *e, const char *table)
 		return code;
 	if (e->data.time > e->pitr.restorable_time || e->data.from > e->data.time)
 		return job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange",
-		                      "table %s: the requested time is after the latest restorable time", table);
-	item_build_init(&b);
-	item_build_item(&b);
-	attr_put_u64(&b, "From", e->data.from);
-	attr_put_u64(&b, "Time", e->data.time);
-	attr_put_u64(&b, "Version", e->pitr.table.version);
-	job_state_put_progress(&b, 0, e->pitr.groups);
-	item_build_close(&b);
-	code = job_state_step(e->r, &b);
-	item_build_fini(&b);
-	return code;
+		                      "table %s: the requested time is after the latest restorable time", e->r->table);
+	attr_put_u64(&e->r->head, "From", e->data.from);
+	attr_put_u64(&e->r->head, "Time", e->data.time);
+	attr_put_u64(&e->r->head, "Version", e->pitr.table.version); /* its partitions are the further steps */
+	job_state_put_progress(e->r, 0, e->pitr.groups);
+	return job_state_step(e->r);
 }
 
 /* --- manifests ---------------------------------------------------------------------------------------------------- */
@@ -121,21 +101,15 @@ static void add_file(struct buf *out, struct bytes file)
 	buf_fini(&hex);
 }
 
-static int add_step(void *arg, struct bytes head)
+static void add_step(struct export_job *e, struct bytes step)
 {
-	struct export *e = arg;
-	struct item_iter it;
-	struct value v, file;
+	struct value file;
 
-	if (!item_get(head, BYTES_LIT("Files"), &v))
-		return 0;
-	for (it = item_iter(v.body); item_next_value(&it, &file);)
+	for (struct item_iter it = attr_iter(step, "Files"); item_next_value(&it, &file);)
 		add_file(&e->files, file.body);
-	e->items += attr_number(head, "Items");
-	e->bytes += attr_number(head, "Bytes");
-	if (attr_number(head, "Ended") > e->ended)
-		e->ended = attr_number(head, "Ended");
-	return 0;
+	e->items += attr_number(step, "Items");
+	e->bytes += attr_number(step, "Bytes");
+	e->ended = MAX(e->ended, attr_number(step, "Ended"));
 }
 
 /* 2020-11-04T07:28:34.028Z */
@@ -159,7 +133,7 @@ static void put_string(struct json_write *w, const char *name, struct bytes s)
 		json_write_null(w);
 }
 
-static void summarize(const struct export *e, const char *files, struct buf *out)
+static void summarize(const struct export_job *e, const char *files, struct buf *out)
 {
 	struct json_write w = { .b = out };
 	struct bytes asked = e->r->asked;
@@ -192,22 +166,22 @@ static void summarize(const struct export *e, const char *files, struct buf *out
 	buf_u8(out, '\n');
 }
 
-static int put_file(struct export *e, const char *stem, const char *suffix, struct bytes data)
+static int put_file(struct export_job *e, const char *stem, const char *suffix, struct bytes data)
 {
-	char *name = mem_fmt("%s/%s.%s", e->dir, stem, suffix);
-	int code = export_file_put(e->r, e->bucket.repo, name, data);
+	char *name = mem_fmt("%s/%s.%s", e->bucket.folder, stem, suffix);
+	int code = export_target_check(e->r, e->bucket.repo, repo_put(e->bucket.repo, name, data));
 
 	free(name);
 	return code;
 }
 
 /* Write a manifest, and its MD5 in base64 under two names: the one that DynamoDB writes, and the one in its guide. */
-static int put_manifest(struct export *e, const char *stem, struct bytes text)
+static int put_manifest(struct export_job *e, const char *stem, struct bytes text)
 {
 	static const char *const suffixes[] = { "md5", "checksum" };
 	struct buf sum = { 0 };
 	struct json_write w = { .b = &sum };
-	uint8_t md5[16];
+	uint8_t md5[EXPORT_FILE_MD5_BYTES];
 	int code = put_file(e, stem, "json", text);
 
 	export_file_md5(text, md5);
@@ -218,13 +192,14 @@ static int put_manifest(struct export *e, const char *stem, struct bytes text)
 	return code;
 }
 
-static int put_manifests(struct export *e)
+static int put_manifests(struct export_job *e)
 {
-	char *files = mem_fmt("%s/manifest-files.json", e->dir);
+	char *files = mem_fmt("%s/manifest-files.json", e->bucket.folder);
 	struct buf summary = { 0 };
-	int code;
+	int code = 0;
 
-	code = job_state_steps(e->r, add_step, e);
+	for (uint64_t n = 1; n <= e->r->steps && (code = job_state_load_step(e->r, n)) == 0; n++)
+		add_step(e, e->r->step);
 	if (code == 0)
 		code = put_manifest(e, "manifest-files", buf_view(&e->files));
 	if (code == 0) {
@@ -238,25 +213,7 @@ static int put_manifests(struct export *e)
 
 /* --- the whole export --------------------------------------------------------------------------------------------- */
 
-static int open_bucket(struct export *e, const struct archive_options *o)
-{
-	struct bytes prefix = object_bytes(e->r->asked, "Prefix");
-	char *started;
-	int code;
-
-	while (prefix.n > 0 && prefix.p[prefix.n - 1] == '/')
-		prefix.n--;
-	e->root = mem_fmt("%.*s%sAWSDynamoDB", BYTES_ARG(prefix), prefix.n > 0 ? "/" : "");
-	e->dir = mem_fmt("%s/%s", e->root, e->id);
-	started = mem_fmt("%s/_started", e->dir);
-	code = export_target_open(e->r, o, e->r->asked, started, true, &e->bucket);
-	if (code == 0)
-		code = export_file_put(e->r, e->bucket.repo, started, BYTES_NONE);
-	free(started);
-	return code;
-}
-
-static bool read_filter(struct export *e)
+static bool read_filter(struct export_job *e)
 {
 	e->data.key = object_bytes(e->r->asked, "KeyCondition");
 	e->data.filter = object_bytes(e->r->asked, "Filter");
@@ -267,7 +224,7 @@ static bool read_filter(struct export *e)
 }
 
 /* While the export was queued, its table may have been dropped and the name reused. */
-static int find_source(struct export *e, const char *table, uint64_t *restorable_time)
+static int find_source(struct export_job *e, uint64_t *restorable_time)
 {
 	struct bytes uuid = object_bytes(e->r->asked, "TableId");
 	struct inventory *v;
@@ -276,10 +233,10 @@ static int find_source(struct export *e, const char *table, uint64_t *restorable
 	int code;
 
 	if (uuid.n == 0)
-		return pitr_find(e->r->a, table, &e->pitr);
+		return pitr_find(e->r->a, e->r->table, &e->pitr);
 	code = inventory_list(e->r->a, &v, &n);
 	for (const struct inventory *i = v; i < v + n && code == 0; i++) {
-		if (strcmp(i->name, table) != 0)
+		if (strcmp(i->name, e->r->table) != 0)
 			continue;
 		if (bytes_eq(object_bytes(i->definition, "TableId"), uuid))
 			id = i->table;
@@ -294,7 +251,7 @@ static int find_source(struct export *e, const char *table, uint64_t *restorable
  * Sets *restorable_time, unless the archive just ends earlier.  A client's export of the present must have all
  * acknowledged writes, so it waits for the cluster.  An operator's also works while the cluster is stopped.
  */
-static int archive_last_writes(struct export *e, const char *table, uint64_t *restorable_time)
+static int archive_last_writes(struct export_job *e, uint64_t *restorable_time)
 {
 	struct push p = { .edit = NULL };
 	uint64_t time, id;
@@ -302,10 +259,10 @@ static int archive_last_writes(struct export *e, const char *table, uint64_t *re
 	int code;
 
 	if (!job_is_child()) {
-		*restorable_time = push_now(e->r->a, table);
+		*restorable_time = push_now(e->r->a, e->r->table);
 		return timeline_confirm(e->r->a);
 	}
-	code = capture_table(e->r->a, table, 0, &p, &time);
+	code = capture_table(e->r->a, e->r->table, 0, &p, &time);
 	id = p.chain != NULL ? p.location.table.id : 0;
 	push_end(&p);
 	if (code == 0)
@@ -315,82 +272,76 @@ static int archive_last_writes(struct export *e, const char *table, uint64_t *re
 	if (code != DDB_EXIT_NEGATIVE)
 		return code;
 	why = mem_str(archive_why(e->r->a, code));
-	code = id > 0 && control_plane_table(e->r->a, table, id) != CONTROL_PLANE_GONE
+	code = id > 0 && control_plane_table(e->r->a, e->r->table, id) != CONTROL_PLANE_GONE
 	               ? job_state_fail(e->r, code, "InternalError", "the last writes cannot be archived: %s", why)
 	               : 0;
 	free(why);
 	return code;
 }
 
-/* Each partition is one step, after that of fix_times. */
-static int write_data(struct export *e)
-{
-	char *stem = mem_fmt("%s/data/%s", e->data.changes ? e->root : e->dir, e->id);
-	int code = export_data_write(&e->data, e->r->steps - 1, e->r, e->bucket.repo, stem);
-
-	free(stem);
-	return code;
-}
-
-static int run_export(struct export *e, const struct archive_options *o, char *table)
+/* Find the table in the archive, and take the first step if that is still to do. */
+static int prepare_export(struct export_job *e)
 {
 	uint64_t restorable_time = 0;
-	int code = e->r->steps == 0 ? archive_last_writes(e, table, &restorable_time) : 0;
+	int code = e->r->steps == 0 ? archive_last_writes(e, &restorable_time) : 0;
 
 	if (code != 0)
 		return code;
-	code = find_source(e, table, &restorable_time);
+	code = find_source(e, &restorable_time);
 	if (code == DDB_EXIT_NEGATIVE)
 		return job_state_fail(e->r, code, "TableNotFound", "table %s: the archive has no table of this name",
-		                      table);
+		                      e->r->table);
+	if (code != 0)
+		return code;
 	if (restorable_time > 0)
 		e->pitr.restorable_time = restorable_time;
-	else if (code == 0 && attr_number(e->r->asked, "Inexact") == 0)
+	else if (attr_number(e->r->asked, "Inexact") == 0)
 		e->pitr.restorable_time = history_whole(&e->pitr.coverage, e->pitr.restorable_time);
-	if (code == 0 && !read_filter(e))
-		code = job_state_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter",
-		                      "table %s: the filter was compiled by another version of ddb", table);
+	if (!read_filter(e))
+		return job_state_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter",
+		                      "table %s: the filter was compiled by another version of ddb", e->r->table);
+	return fix_times(e);
+}
+
+/* Each partition is one step, after that of fix_times.  Incremental exports share the folder AWSDynamoDB/data. */
+static int write_export(struct export_job *e, const struct archive_options *o)
+{
+	struct job_state *r = e->r;
+	char *folder = mem_fmt("AWSDynamoDB/%s", r->id), *stem, *manifest;
+	int code = export_target_begin(r, o, r->asked, folder, &e->bucket);
+	size_t n = strlen(e->bucket.folder) - (e->data.changes ? 1 + strlen(r->id) : 0);
+
+	stem = mem_fmt("%.*s/data/%s", (int)n, e->bucket.folder, r->id);
+	manifest = mem_fmt("%s/manifest-summary.json", e->bucket.folder);
 	if (code == 0)
-		code = fix_times(e, table);
-	if (code != 0 || e->time_only)
-		return code;
-	code = open_bucket(e, o);
-	if (code == 0)
-		code = write_data(e);
-	return code == 0 ? put_manifests(e) : code;
+		code = export_data_write(&e->data, r->steps - 1, r, e->bucket.repo, stem);
+	if (code == 0 && (code = put_manifests(e)) == 0) {
+		attr_put_u64(&r->head, e->data.changes ? "To" : "Time", e->data.time);
+		attr_put_u64(&r->head, "Items", e->items);
+		attr_put_u64(&r->head, "Bytes", e->bytes);
+		attr_put_str(&r->head, "Manifest", manifest);
+	}
+	free(folder);
+	free(stem);
+	free(manifest);
+	return code;
 }
 
 int export_run(struct job_state *r, const struct archive_options *o, bool time_only)
 {
-	struct bytes name = object_bytes(r->asked, "TableName");
-	struct export e = { .r = r, .id = strrchr(r->dir, '/') + 1, .time_only = time_only };
-	char *table = mem_copy(name.p, name.n), *manifest;
-	struct item_build end;
+	struct export_job e = { .r = r, .data.pitr = &e.pitr };
 	int code;
 
 	e.data.ion = request_has(&e, "Format", "ION");
 	e.data.changes = request_has(&e, "Type", "INCREMENTAL_EXPORT");
 	e.data.old_images = !request_has(&e, "View", "NEW_IMAGE");
-	e.data.pitr = &e.pitr;
-	code = run_export(&e, o, table);
-	item_build_init(&end);
-	item_build_item(&end);
-	if (code == 0 && !time_only) {
-		manifest = mem_fmt("%s/manifest-summary.json", e.dir);
-		attr_put_u64(&end, e.data.changes ? "To" : "Time", e.data.time);
-		attr_put_u64(&end, "Items", e.items);
-		attr_put_u64(&end, "Bytes", e.bytes);
-		attr_put_str(&end, "Manifest", manifest);
-		free(manifest);
-	}
+	code = prepare_export(&e);
+	if (code == 0 && !time_only)
+		code = write_export(&e, o);
 	if (code != 0 || !time_only)
-		code = job_state_done(r, code, &end);
-	item_build_fini(&end);
+		code = job_state_done(r, code);
 	export_target_close(&e.bucket);
 	pitr_fini(&e.pitr);
 	buf_fini(&e.files);
-	free(e.root);
-	free(e.dir);
-	free(table);
 	return code;
 }

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/exit.h"
 #include "base/fault.h"
 #include "base/mem.h"
 #include "cli/meter_line.h"
@@ -13,11 +14,13 @@
 #include "export/export_changes.h"
 #include "export/export_file.h"
 #include "export/export_ion.h"
+#include "export/export_target.h"
 #include "expr/expr_eval.h"
 #include "format/progress.h"
 #include "format/workers.h"
 #include "json/item_json.h"
 
+#define TEXT_BYTES (24u << 20) /* start a new file at this size; one more line adds at most 3 MB */
 #define SHOWN_ITEMS 1000
 #define PARTITIONS_AT_ONCE 2
 #define PARTITION_BYTES (64u << 20) /* of memory: a file's text, its gzip, and a part of a snapshot */
@@ -33,9 +36,10 @@ struct writer { /* of one partition */
 	struct shown *shown;
 	size_t partition;
 	struct export_file file;
-	struct item_build build, step;
+	enum repo_result result;        /* of the last request to the bucket */
+	struct item_build build, files; /* files: an open list, with a map for each file */
 	struct buf projected;
-	uint64_t items, bytes;
+	uint64_t items, bytes, lines; /* lines: in file.text */
 	bool complete;
 };
 
@@ -62,13 +66,30 @@ static void show_more_items(struct shown *s)
 	pthread_mutex_unlock(&s->lock);
 }
 
+static int write_file(struct writer *w)
+{
+	char *name = export_file_name(&w->file, w->file.files);
+	struct item_build *b = &w->files;
+
+	w->result = export_file_write(&w->file);
+	item_build_open(b, ITEM_M);
+	attr_put_str(b, "Key", name);
+	attr_put_u64(b, "Items", w->lines);
+	item_build_name(b, BYTES_LIT("Md5")), item_build_b(b, (struct bytes){ w->file.md5, sizeof w->file.md5 });
+	item_build_close(b);
+	w->lines = 0;
+	free(name);
+	return w->result == REPO_OK ? 0 : DDB_EXIT_IO;
+}
+
 static int end_line(struct writer *w, uint64_t bytes)
 {
 	buf_str(&w->file.text, "}\n");
 	w->bytes += bytes;
+	w->lines++;
 	if (++w->items % SHOWN_ITEMS == 0)
 		show_more_items(w->shown);
-	return export_file_line(&w->file);
+	return w->file.text.n >= TEXT_BYTES ? write_file(w) : 0;
 }
 
 /* Items outside the key condition are not billed.  Items that the filter drops were read, so they are. */
@@ -144,12 +165,13 @@ static int write_partition(struct archive *own, size_t i, void *arg)
 	int code;
 
 	fault_hit("export.part");
-	code = export_file_begin(&w->file);
-	if (code == 0)
-		code = d->changes ? export_changes_read(own, d->pitr, w->partition, d->from, d->time, add_change, w)
-		                  : pitr_items(own, d->pitr, w->partition, d->time, add_exported_item, w);
-	if (code == 0)
-		code = export_file_end(&w->file);
+	w->result = export_file_clean(&w->file);
+	if (w->result != REPO_OK)
+		return DDB_EXIT_IO;
+	code = d->changes ? export_changes_read(own, d->pitr, w->partition, d->from, d->time, add_change, w)
+	                  : pitr_items(own, d->pitr, w->partition, d->time, add_exported_item, w);
+	if (code == 0 && (w->lines > 0 || w->file.files == 0)) /* an empty partition has a file, too */
+		code = write_file(w);
 	w->complete = code == 0;
 	return code;
 }
@@ -157,35 +179,34 @@ static int write_partition(struct archive *own, size_t i, void *arg)
 static void writer_init(struct writer *w, const struct export_data *d, size_t partition, struct repo *bucket,
                         const char *stem)
 {
-	char *own_stem = mem_fmt("%s-%" PRIx64, stem, d->pitr->group[partition]);
-
 	*w = (struct writer){ .data = d, .partition = partition };
+	w->file = (struct export_file){ .bucket = repo_borrow(bucket),
+		                        .stem = mem_fmt("%s-%" PRIx64 "-", stem, d->pitr->group[partition]),
+		                        .suffix = d->ion ? "ion.gz" : "json.gz" };
 	item_build_init(&w->build);
-	item_build_init(&w->step);
-	item_build_item(&w->step);
-	attr_put_open(&w->step, "Files", ITEM_L);
-	export_file_init(&w->file, bucket, own_stem, d->ion, &w->step);
-	free(own_stem);
+	item_build_init(&w->files);
+	item_build_open(&w->files, ITEM_L);
 }
 
 static void writer_fini(struct writer *w)
 {
+	repo_give_back(w->file.bucket);
 	export_file_fini(&w->file);
 	item_build_fini(&w->build);
-	item_build_fini(&w->step);
+	item_build_fini(&w->files);
 	buf_fini(&w->projected);
 }
 
 static int record_step(struct job_state *r, struct writer *w)
 {
-	item_build_close(&w->step);
-	attr_put_u64(&w->step, "Group", w->data->pitr->group[w->partition]);
-	attr_put_u64(&w->step, "Items", w->items);
-	attr_put_u64(&w->step, "Bytes", w->bytes);
-	job_state_put_progress(&w->step, w->partition + 1, w->data->pitr->groups);
-	attr_put_u64(&w->step, "Ended", clock_wall_us() / 1000);
-	item_build_close(&w->step);
-	return job_state_step(r, &w->step);
+	item_build_close(&w->files);
+	attr_put_raw(&r->head, "Files", item_build_view(&w->files));
+	attr_put_u64(&r->head, "Group", w->data->pitr->group[w->partition]);
+	attr_put_u64(&r->head, "Items", w->items);
+	attr_put_u64(&r->head, "Bytes", w->bytes);
+	job_state_put_progress(r, w->partition + 1, w->data->pitr->groups);
+	attr_put_u64(&r->head, "Ended", clock_wall_us() / 1000);
+	return job_state_step(r);
 }
 
 /* The record belongs to this thread, so it gets steps and failures only when all writers have ended. */
@@ -196,16 +217,14 @@ static int write_together(struct job_state *r, struct writer *w, size_t n)
 	for (size_t i = 0; i < n && w[i].complete && code == 0; i++)
 		code = record_step(r, &w[i]);
 	for (size_t i = 0; i < n && code == 0; i++)
-		if (w[i].file.result != REPO_OK)
-			code = export_target_failed(r, w[i].file.bucket, w[i].file.result);
+		code = export_target_check(r, w[i].file.bucket, w[i].result);
 	return code != 0 ? code : failure;
 }
 
 int export_data_write(const struct export_data *d, size_t first, struct job_state *r, struct repo *bucket,
                       const char *stem)
 {
-	size_t at_once = d->changes ? 1
-	                            : PARTITIONS_AT_ONCE; /* sorting the changes takes much memory, and many files */
+	size_t at_once = d->changes ? 1 : PARTITIONS_AT_ONCE; /* the keys of the changes take much memory */
 	struct shown shown = { PTHREAD_MUTEX_INITIALIZER, meter_line_begin(NULL, 0), .before = progress_get().done };
 	int code = 0;
 

@@ -1,34 +1,31 @@
 /*
- * export_file: writes the data files of an export: lines, compressed with gzip.
- * Call export_file_begin.  Append each line to f.text, and call export_file_line after it.  Then call export_file_end.
- * At least one file is written, even without lines.
+ * export_file: writes lines into a series of numbered files, compressed with gzip.  These are the data files of an
+ * export, or the report of a bulk put.  The caller appends lines to f.text, and decides when they make a file.
+ * Does not: log.  Pass the results to export_target_check.
  */
 #ifndef ARCHIVE_EXPORT_EXPORT_FILE_H
 #define ARCHIVE_EXPORT_EXPORT_FILE_H
 
-#include "export/export_target.h"
+#include "repo/repo.h"
 
-struct export_file {
-	struct repo *bucket;     /* borrowed, so any one thread may write */
-	enum repo_result result; /* of the last request */
-	struct item_build *list; /* open; gets a map for each file: Key, Items, and Md5 */
-	char *stem;              /* names are STEM-NUMBER.json.gz */
+#define EXPORT_FILE_MD5_BYTES 16
+
+struct export_file { /* the caller sets the first four fields */
+	struct repo *bucket;
+	char *stem; /* owned; it ends with a hyphen.  A name is the stem, the number, a dot and the suffix */
 	const char *suffix;
-	struct buf text; /* lines that are not in a file yet */
-	uint64_t items, files;
+	int digits;                         /* the number has at least so many */
+	struct buf text;                    /* lines that are not in a file yet */
+	uint64_t files;                     /* written so far */
+	uint8_t md5[EXPORT_FILE_MD5_BYTES]; /* of the last file */
 };
 
-void export_file_init(struct export_file *f, const struct repo *bucket, const char *stem, bool ion,
-                      struct item_build *list);
-/* These return 0 or DDB_EXIT_IO.  They do not log: pass f->result to export_target_failed. */
-int export_file_begin(struct export_file *f); /* deletes the files that a killed process has left under these names */
-int export_file_line(struct export_file *f);
-int export_file_end(struct export_file *f);
+char *export_file_name(const struct export_file *f, uint64_t number); /* the caller frees it */
+/* Delete the files beyond f->files, which a killed process has left. */
+enum repo_result export_file_clean(const struct export_file *f);
+enum repo_result export_file_write(struct export_file *f); /* make the next file of f->text, even if that is empty */
 void export_file_fini(struct export_file *f);
 
-void export_file_gzip(struct bytes text, struct buf *out); /* out must be empty */
-void export_file_md5(struct bytes data, uint8_t out[16]);
-/* Returns 0, or an exit code after logging why. */
-int export_file_put(struct job_state *r, struct repo *bucket, const char *name, struct bytes data);
+void export_file_md5(struct bytes data, uint8_t out[EXPORT_FILE_MD5_BYTES]);
 
 #endif

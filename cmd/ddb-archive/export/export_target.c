@@ -1,7 +1,6 @@
 #include "export/export_target.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -19,9 +18,11 @@
 #define S3 "s3://"
 #define DIR "dir:"
 
-int export_target_failed(struct job_state *r, struct repo *bucket, enum repo_result result)
+int export_target_check(struct job_state *r, struct repo *bucket, enum repo_result result)
 {
 	switch (repo_general(bucket, result)) {
+	case REPO_OK:
+		return 0;
 	case REPO_NO_BUCKET:
 		return job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%s", repo_why(bucket));
 	case REPO_REFUSED:
@@ -198,7 +199,7 @@ static int open_repo(struct job_state *r, struct bytes where, struct repo_option
 	return code;
 }
 
-int export_target_open(struct job_state *r, const struct archive_options *o, struct bytes where, const char *prefix,
+static int open_target(struct job_state *r, const struct archive_options *o, struct bytes where, const char *prefix,
                        bool write, struct export_target *out)
 {
 	struct repo_options archive = archive_repo_options(r->a, o);
@@ -225,9 +226,34 @@ int export_target_open(struct job_state *r, const struct archive_options *o, str
 	return code == 0 ? open_repo(r, where, archive, s3, out) : code;
 }
 
+int export_target_open(struct job_state *r, const struct archive_options *o, struct bytes where, const char *prefix,
+                       struct export_target *out)
+{
+	return open_target(r, o, where, prefix, false, out);
+}
+
+int export_target_begin(struct job_state *r, const struct archive_options *o, struct bytes where, const char *folder,
+                        struct export_target *out)
+{
+	struct bytes prefix = object_bytes(where, "Prefix");
+	char *started;
+	int code;
+
+	while (bytes_ends(prefix, BYTES_LIT("/")))
+		prefix.n--;
+	started = mem_fmt("%.*s%s%s/_started", BYTES_ARG(prefix), prefix.n > 0 ? "/" : "", folder);
+	code = open_target(r, o, where, started, true, out);
+	if (code == 0)
+		code = export_target_check(r, out->repo, repo_put(out->repo, started, BYTES_NONE));
+	*strrchr(started, '/') = '\0';
+	out->folder = started;
+	return code;
+}
+
 void export_target_close(struct export_target *b)
 {
 	repo_close(b->repo);
 	free(b->path);
 	free(b->archive);
+	free(b->folder);
 }

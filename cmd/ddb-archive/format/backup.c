@@ -1,19 +1,16 @@
 #include "format/backup.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
-#include "format/job_notice.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 
@@ -25,15 +22,7 @@
 /* other: NULL, or the timeline in which the backup was made after the histories parted. */
 static void describe(struct item_build *out, struct bytes record, struct bytes lost, bool deleted, const char *other)
 {
-	struct item_iter it = item_iter(record);
-	struct bytes name;
-	struct value v;
-
-	item_build_reset(out);
-	item_build_item(out);
-	while (item_next_pair(&it, &name, &v))
-		if (!bytes_is(name, "Status"))
-			item_build_name(out, name), item_build_raw(out, v.raw);
+	records_copy_without(out, record, "Status");
 	object_put_str(out, "OtherTimeline", other);
 	if (lost.n > 0)
 		attr_put_s(out, "Lost", bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
@@ -122,50 +111,11 @@ int backup_create(struct archive *a, const struct backup_request *q, char id[JOB
 	return code;
 }
 
-/* Leaves the item open. */
-static void build_times(struct item_build *b, uint64_t time, uint64_t finished)
+int backup_enter(struct archive *a, struct job_state *r, uint64_t time, uint64_t finished, bool is_done)
 {
-	item_build_init(b);
-	item_build_item(b);
-	attr_put_u64(b, "Time", time);
-	attr_put_u64(b, "Finished", finished);
-}
-
-int backup_fix_time(struct job_state *r, uint64_t time, uint64_t finished)
-{
-	struct item_build step;
-	int code;
-
-	build_times(&step, time, finished);
-	item_build_close(&step);
-	code = job_state_step(r, &step);
-	item_build_fini(&step);
-	return code;
-}
-
-int backup_fixed_time(struct job_state *r, uint64_t *time, uint64_t *finished)
-{
-	struct buf raw = { 0 };
-	struct bytes head;
-	int code = job_state_last(r, &raw, &head);
-
-	if (code == 0) {
-		*time = attr_number(head, "Time");
-		*finished = attr_number(head, "Finished");
-	}
-	buf_fini(&raw);
-	return code;
-}
-
-int backup_done(struct job_state *r, uint64_t time, uint64_t finished)
-{
-	struct item_build more;
-	int code;
-
-	build_times(&more, time, finished);
-	code = job_state_done(r, 0, &more);
-	item_build_fini(&more);
-	return code;
+	attr_put_u64(&r->head, "Time", time);
+	attr_put_u64(&r->head, "Finished", finished);
+	return is_done ? job_state_enter_result(a, r, 0) : job_state_enter_step(a, r);
 }
 
 /* --- deleting and marking ----------------------------------------------------------------------------------------- */

@@ -23,11 +23,11 @@ struct backup_request {
  * DDB_EXIT_NEGATIVE: the table is gone.
  */
 int backup_create(struct archive *a, const struct backup_request *q, char id[JOB_STATE_ID_MAX], struct item_build *out);
-/* Record that the archive is complete up to `time`.  The entries up to `finished` release the locks held then. */
-int backup_done(struct job_state *r, uint64_t time, uint64_t finished);
-/* Record the same as the only step of a backup that is still to be read. */
-int backup_fix_time(struct job_state *r, uint64_t time, uint64_t finished);
-int backup_fixed_time(struct job_state *r, uint64_t *time, uint64_t *finished); /* reads that step */
+/*
+ * For an edit: record that the archive is complete up to `time`.  The entries up to `finished` release the locks that
+ * were held then.  Unless is_done, this is the only step of a backup that is still to be read.
+ */
+int backup_enter(struct archive *a, struct job_state *r, uint64_t time, uint64_t finished, bool is_done);
 /*
  * Mark the backup as not restorable; its status becomes DELETED.  The mark is a separate record, which earlier versions
  * ignore.  It goes into the folder a->id, and the backup is in `folder`, which may be a predecessor.

@@ -15,6 +15,7 @@
 #include "base/exit.h"
 #include "base/fault.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "data/attr.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
@@ -46,6 +47,32 @@ bool job_state_is_id(const char *id)
 }
 
 /* --- creating and reading records --------------------------------------------------------------------------------- */
+
+const char *job_state_arn_name(const char *kind)
+{
+	return strcmp(kind, "export") == 0         ? "ExportArn"
+	       : strcmp(kind, "import") == 0       ? "ImportArn"
+	       : strcmp(kind, JOB_STATE_BULK) == 0 ? "BulkOperationArn"
+	                                           : "BackupArn";
+}
+
+void job_state_put_request(struct item_build *b, const struct archive *a, const char *kind, const char *id,
+                           struct bytes table)
+{
+	const struct cluster *c = &a->cluster;
+	struct buf arn = { 0 };
+
+	if (strcmp(kind, JOB_STATE_BULK) == 0) {
+		buf_fmt(&arn, "arn:aws:dynamodb:%s:%s:bulk-operation/%s", c->region, cluster_account(c), id);
+	} else {
+		table_arn(&arn, c->region, cluster_account(c), table);
+		buf_fmt(&arn, "/%s/%s", kind, id);
+	}
+	attr_put_s(b, job_state_arn_name(kind), buf_view(&arn));
+	attr_put_s(b, "TableName", table);
+	attr_put_u64(b, "Started", clock_wall_us() / 1000);
+	buf_fini(&arn);
+}
 
 /* A head may quote a client or a file, and a manifest takes only valid UTF-8.  The result points into raw. */
 static struct bytes sanitize(const struct item_build *b, struct buf *raw)
@@ -132,7 +159,9 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 	struct buf done = { 0 };
 	int code;
 
-	*r = (struct job_state){ .a = a, .kind = kind, .dir = mem_fmt("%s/%s", kind, id), .lock = -1 };
+	*r = (struct job_state){ .a = a, .kind = kind, .id = id, .dir = mem_fmt("%s/%s", kind, id), .lock = -1 };
+	item_build_init(&r->head);
+	item_build_item(&r->head);
 	code = lock(r, kind, id);
 	if (code == 0)
 		code = folder_refresh(a);
@@ -144,6 +173,7 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 	code = rows_end(&last) != 0 ? last.code : code;
 	if (code != 0)
 		return code;
+	r->table = mem_fmt("%.*s", BYTES_ARG(records_table(r->asked)));
 	code = rows_get(a, &done, "%s/" RECORDS_DONE, r->dir);
 	r->is_done = code == 0;
 	if (r->is_done)
@@ -160,7 +190,10 @@ void job_state_close(struct job_state *r)
 	}
 	free(r->lock_path);
 	free(r->dir);
+	free(r->table);
 	buf_fini(&r->raw);
+	buf_fini(&r->raw_step);
+	item_build_fini(&r->head);
 	buf_fini(&r->why);
 }
 
@@ -168,15 +201,15 @@ int job_state_result(const struct job_state *r)
 {
 	if (r->why.n == 0)
 		return 0;
-	return archive_error(r->a, DDB_EXIT_NEGATIVE, "%s failed: %.*s", strrchr(r->dir, '/') + 1, BYTES_ARG(r->why));
+	return archive_error(r->a, DDB_EXIT_NEGATIVE, "%s failed: %.*s", r->id, BYTES_ARG(r->why));
 }
 
-void job_state_put_progress(struct item_build *step, uint64_t done, uint64_t total)
+void job_state_put_progress(struct job_state *r, uint64_t done, uint64_t total)
 {
-	attr_put_open(step, "Progress", ITEM_M);
-	attr_put_u64(step, "Done", done);
-	attr_put_u64(step, "Total", total);
-	item_build_close(step);
+	attr_put_open(&r->head, "Progress", ITEM_M);
+	attr_put_u64(&r->head, "Done", done);
+	attr_put_u64(&r->head, "Total", total);
+	item_build_close(&r->head);
 }
 
 struct addition { /* a step or the result */
@@ -222,76 +255,61 @@ static int add_row(struct archive *a, void *arg)
 	return r.code == 0 ? rows_put_head(a, x->head, "%s", x->key) : r.code;
 }
 
-static int commit_row(const struct job_state *r, const struct item_build *head, bool is_result)
+static int commit_head(struct archive *a, struct job_state *r, bool is_result)
 {
 	char *key = is_result ? mem_fmt("%s/" RECORDS_DONE, r->dir) : mem_fmt(STEP_KEY, r->dir, r->steps);
 	struct buf raw = { 0 };
-	int code = folder_commit(r->a, add_row, &(struct addition){ r, key, sanitize(head, &raw), is_result });
+	int code;
 
+	item_build_close(&r->head);
+	code = folder_commit(a, add_row, &(struct addition){ r, key, sanitize(&r->head, &raw), is_result });
+	item_build_reset(&r->head);
+	item_build_item(&r->head);
 	buf_fini(&raw);
 	free(key);
 	return code;
 }
 
-int job_state_step(struct job_state *r, const struct item_build *head)
+int job_state_enter_step(struct archive *a, struct job_state *r)
+{
+	return commit_head(a, r, false);
+}
+
+int job_state_step(struct job_state *r)
 {
 	uint64_t began_ms = clock_ms();
-	int code = commit_row(r, head, false);
+	int code = commit_head(r->a, r, false);
 
 	r->steps += code == 0;
 	r->pause_until_ms = clock_ms() + PAUSE_FACTOR * (clock_ms() - began_ms);
 	return code;
 }
 
-int job_state_last(struct job_state *r, struct buf *raw, struct bytes *head)
+int job_state_load_step(struct job_state *r, uint64_t n)
 {
-	int code = r->steps > 0 ? rows_get(r->a, raw, STEP_KEY, r->dir, r->steps - 1) : DDB_EXIT_NEGATIVE;
+	int code = n > 0 ? rows_get(r->a, &r->raw_step, STEP_KEY, r->dir, n - 1) : 0;
 
-	*head = buf_view(raw);
-	return code;
-}
-
-int job_state_steps(struct job_state *r, int (*each)(void *arg, struct bytes head), void *arg)
-{
-	struct rows steps = rows_begin(r->a, "%s/" RECORDS_STEP, r->dir);
-	uint64_t n = 0;
-
-	for (; n < r->steps && rows_next(&steps); n++) {
-		enum repo_result result = rows_load_head(&steps);
-
-		steps.code = result == REPO_OK ? each(arg, steps.row.head)
-		                               : archive_failed(r->a, steps.row.key, result);
-	}
-	if (rows_end(&steps) == 0 && n < r->steps)
-		return archive_error(r->a, DDB_EXIT_NEGATIVE, "%s: some of its steps are missing", r->dir);
-	return steps.code;
-}
-
-/* End a truncated text with "...", at a character boundary. */
-static void end_in_dots(char *text, size_t room)
-{
-	size_t n = room - sizeof "...";
-
-	while (n > 0 && (text[n] & 0xc0) == 0x80)
-		n--;
-	strcpy(text + n, "...");
+	r->step = n > 0 && code == 0 ? buf_view(&r->raw_step) : ITEM_EMPTY;
+	return code == DDB_EXIT_NEGATIVE ? archive_error(r->a, code, "%s: some of its steps are missing", r->dir)
+	                                 : code;
 }
 
 int job_state_fail(struct job_state *r, int exit, const char *code, const char *fmt, ...)
 {
-	char text[WHY_BYTES_MAX];
 	va_list ap;
-	int n;
+	char *text;
 
 	va_start(ap, fmt);
-	n = vsnprintf(text, sizeof text, fmt, ap);
+	text = mem_vfmt(fmt, ap);
 	va_end(ap);
-	if (n >= WHY_BYTES_MAX)
-		end_in_dots(text, sizeof text);
+	if (strlen(text) >= WHY_BYTES_MAX)
+		strcpy(text + text_cut(bytes_str(text), WHY_BYTES_MAX - sizeof "...").n, "...");
 	snprintf(r->code, sizeof r->code, "%s", code);
 	buf_clear(&r->why);
 	escape_put(&r->why, bytes_str(text), "");
-	return archive_error(r->a, exit, "%s", text);
+	archive_error(r->a, exit, "%s", text);
+	free(text);
+	return exit;
 }
 
 bool job_state_is_transient(int exit)
@@ -299,40 +317,35 @@ bool job_state_is_transient(int exit)
 	return exit == DDB_EXIT_UNAVAILABLE || exit == DDB_EXIT_BUSY || exit == DDB_EXIT_INCOMPLETE;
 }
 
-int job_state_done(struct job_state *r, int exit, struct item_build *more)
+int job_state_enter_result(struct archive *a, struct job_state *r, int exit)
 {
 	bool worked = exit == 0;
-	int code = 0;
+
+	attr_put_u64(&r->head, "Ended", clock_wall_us() / 1000);
+	attr_put_str(&r->head, "Status", worked ? "COMPLETED" : "FAILED");
+	if (!worked) {
+		attr_put_str(&r->head, "FailureCode", r->code[0] != '\0' ? r->code : "InternalError");
+		attr_put_s(&r->head, "FailureMessage",
+		           r->why.n > 0 ? buf_view(&r->why) : bytes_str(archive_why(r->a, exit)));
+	}
+	fault_hit("job.done");
+	return commit_head(a, r, true);
+}
+
+int job_state_done(struct job_state *r, int exit)
+{
+	int code;
 
 	if (job_state_is_transient(exit))
 		return exit;
-	attr_put_u64(more, "Ended", clock_wall_us() / 1000);
-	attr_put_str(more, "Status", worked ? "COMPLETED" : "FAILED");
-	if (!worked) {
-		attr_put_str(more, "FailureCode", r->code[0] != '\0' ? r->code : "InternalError");
-		attr_put_s(more, "FailureMessage",
-		           r->why.n > 0 ? buf_view(&r->why) : bytes_str(archive_why(r->a, exit)));
-	}
-	item_build_close(more);
-	fault_hit("job.done");
-	code = commit_row(r, more, true);
+	code = job_state_enter_result(r->a, r, exit);
 	r->is_done = code == 0;
 	return code != 0 ? code : exit;
 }
 
 int job_state_give_up(struct job_state *r, const char *why)
 {
-	struct buf raw = { 0 };
-	struct item_build end;
-	struct bytes step;
-	int code;
-
-	item_build_init(&end);
-	item_build_item(&end);
-	if (job_state_last(r, &raw, &step) == 0)
-		records_put_progress(&end, step);
-	code = job_state_done(r, job_state_fail(r, DDB_EXIT_NEGATIVE, "InternalError", "%s", why), &end);
-	item_build_fini(&end);
-	buf_fini(&raw);
-	return code;
+	if (job_state_load_step(r, r->steps) == 0)
+		records_put_progress(&r->head, r->step);
+	return job_state_done(r, job_state_fail(r, DDB_EXIT_NEGATIVE, "InternalError", "%s", why));
 }

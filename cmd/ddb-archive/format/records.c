@@ -1,6 +1,5 @@
 #include "format/records.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +7,7 @@
 #include "base/mem.h"
 #include "data/attr.h"
 #include "folder/rows.h"
+#include "format/object.h"
 
 /* --- in memory ---------------------------------------------------------------------------------------------------- */
 
@@ -74,6 +74,24 @@ void records_remove(struct records *l, const char *folder, const char *id)
 	}
 }
 
+/* Earlier versions have left TableName out of the record of `ddb-archive import`. */
+struct bytes records_table(struct bytes record)
+{
+	return object_bytes(attr_has(record, "TableName") ? record : object_bytes(record, "Definition"), "TableName");
+}
+
+void records_copy_without(struct item_build *b, struct bytes record, const char *attribute)
+{
+	struct bytes name;
+	struct value v;
+
+	item_build_reset(b);
+	item_build_item(b);
+	for (struct item_iter it = item_iter(record); item_next_pair(&it, &name, &v);)
+		if (!bytes_is(name, attribute))
+			item_build_name(b, name), item_build_raw(b, v.raw);
+}
+
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
 /* The rows of one record.  They sort as asked, cancel, done, step/0, step/1 and so on. */
@@ -92,40 +110,36 @@ void records_put_progress(struct item_build *b, struct bytes step)
 		attr_copy(b, step, counters[i]);
 }
 
-/* The attributes of `end` override those of `asked`. */
-static void merge(struct item_build *out, struct bytes asked, struct bytes end)
+/* The attributes of the result override those of the request. */
+static void build_record(struct item_build *b, const struct record_rows *x)
 {
-	struct bytes name;
+	struct bytes name, done = x->done.n > 0 ? buf_view(&x->done) : ITEM_EMPTY;
 	struct value v, other;
 
-	item_build_item(out);
-	for (struct item_iter it = item_iter(end); item_next_pair(&it, &name, &v);)
-		item_build_name(out, name), item_build_raw(out, v.raw);
-	for (struct item_iter it = item_iter(asked); item_next_pair(&it, &name, &v);)
-		if (!item_get(end, name, &other))
-			item_build_name(out, name), item_build_raw(out, v.raw);
-	item_build_close(out);
+	records_copy_without(b, done, "");
+	for (struct item_iter it = item_iter(buf_view(&x->asked)); item_next_pair(&it, &name, &v);)
+		if (!item_get(done, name, &other))
+			item_build_name(b, name), item_build_raw(b, v.raw);
+	if (x->done.n == 0) {
+		records_put_progress(b, x->step.n > 0 ? buf_view(&x->step) : ITEM_EMPTY);
+		attr_put_str(b, "Status", x->is_cancelled ? "CANCELLING" : "IN_PROGRESS");
+	}
+	item_build_close(b);
 }
 
 /* Add the record to out if it has a request, and make x empty. */
 static void end_record(struct record_rows *x, struct records *out)
 {
-	struct item_build running, whole;
+	struct item_build b;
 
-	item_build_init(&running);
-	item_build_init(&whole);
-	item_build_item(&running);
-	records_put_progress(&running, x->step.n > 0 ? buf_view(&x->step) : ITEM_EMPTY);
-	attr_put_str(&running, "Status", x->is_cancelled ? "CANCELLING" : "IN_PROGRESS");
-	item_build_close(&running);
+	item_build_init(&b);
 	if (x->is_asked && x->record.code == 0) {
-		merge(&whole, buf_view(&x->asked), x->done.n > 0 ? buf_view(&x->done) : item_build_view(&running));
-		x->record.item = item_build_view(&whole);
+		build_record(&b, x);
+		x->record.item = item_build_view(&b);
 	}
 	if (x->is_asked)
 		records_add(out, &x->record);
-	item_build_fini(&running);
-	item_build_fini(&whole);
+	item_build_fini(&b);
 	free(x->record.why);
 	buf_fini(&x->asked);
 	buf_fini(&x->done);
@@ -187,7 +201,7 @@ int records_build(const struct archive *a, const struct records *l, struct item_
 		archive_pass_why(a, l->v[0].why);
 		return l->v[0].code;
 	}
-	item_build_reset(out);
-	merge(out, l->v[0].item, ITEM_EMPTY);
+	records_copy_without(out, l->v[0].item, "");
+	item_build_close(out);
 	return 0;
 }

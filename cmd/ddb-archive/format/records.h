@@ -46,6 +46,9 @@ void records_remove(struct records *l, const char *folder, const char *id);
 int records_read(struct archive *a, const char *kind, const char *id, struct records *out);
 /* Build the first record of l, or return its code.  DDB_EXIT_NEGATIVE, without logging: l is empty. */
 int records_build(const struct archive *a, const struct records *l, struct item_build *out);
+struct bytes records_table(struct bytes record); /* the name of its table */
+/* Begin a new item in b, with all attributes of the record but this one.  The item stays open. */
+void records_copy_without(struct item_build *b, struct bytes record, const char *attribute);
 void records_put_progress(struct item_build *b, struct bytes step); /* add what clients see of a step to an open item */
 
 #endif

@@ -10,6 +10,7 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "calls/rpc_admin.h"
 #include "cli/meter_line.h"
 #include "data/attr.h"
@@ -30,7 +31,7 @@ struct import {
 	struct job_state *r;
 	struct import_sources from;
 	struct import_format format;
-	char *encoding, *table;
+	char *encoding;
 	struct location to;
 	struct index_set indexes;
 	struct key_hasher *hasher;
@@ -46,8 +47,8 @@ struct import {
 	size_t file;      /* files that are finished */
 	uint64_t records; /* records read from the current file */
 	uint64_t read, errors, bytes;
-	bool over;   /* all items are written */
-	char *first; /* describes the first rejected item */
+	bool over;        /* all items are written */
+	struct buf first; /* describes the first rejected item */
 
 	uint64_t done, total; /* bytes of the files as they are stored */
 	struct meter_line line;
@@ -70,11 +71,6 @@ static int find_sources(struct import *m, const struct archive_options *o)
 
 /* --- the table ---------------------------------------------------------------------------------------------------- */
 
-static const char *id_of(const struct import *m)
-{
-	return strrchr(m->r->dir, '/') + 1;
-}
-
 static enum result ask_admin(struct import *m, struct admin_request request, struct buf *answer,
                              struct msg_admin_done *done)
 {
@@ -86,9 +82,9 @@ static enum result check_ours(struct import *m, enum result otherwise)
 {
 	char id[JOB_STATE_ID_MAX];
 
-	if (import_of(m->r->a, m->table, id) != 0)
+	if (import_of(m->r->a, m->r->table, id) != 0)
 		return RESULT_UNAVAILABLE;
-	return strcmp(id, id_of(m)) == 0 ? RESULT_OK : otherwise;
+	return strcmp(id, m->r->id) == 0 ? RESULT_OK : otherwise;
 }
 
 static int make_table(struct import *m)
@@ -100,8 +96,8 @@ static int make_table(struct import *m)
 	int code = 0;
 
 	item_build_init(&b);
-	restore_schema_for_import(&b, object_bytes(m->r->asked, "Definition"), id_of(m), BYTES_NONE);
-	result = ask_admin(m, admin_create(bytes_str(m->table), item_build_view(&b)), &answer, &done);
+	restore_schema_for_import(&b, object_bytes(m->r->asked, "Definition"), m->r->id, BYTES_NONE);
+	result = ask_admin(m, admin_create(bytes_str(m->r->table), item_build_view(&b)), &answer, &done);
 	if (result == RESULT_IN_USE)
 		result = check_ours(m, result);
 	if (result == RESULT_UNAVAILABLE || result == RESULT_UNKNOWN || result == RESULT_NOT_READY)
@@ -109,18 +105,18 @@ static int make_table(struct import *m)
 	else if (result != RESULT_OK)
 		code = job_state_fail(m->r, DDB_EXIT_NEGATIVE,
 		                      result == RESULT_IN_USE ? "TableAlreadyExists" : "ValidationError",
-		                      "table %s cannot be created: %.*s", m->table, BYTES_ARG(done.text));
+		                      "table %s cannot be created: %.*s", m->r->table, BYTES_ARG(done.text));
 	item_build_fini(&b);
 	buf_fini(&answer);
-	if (code == 0 && locate_table(m->r->a->link, &m->r->a->cluster, m->table, &m->to) != RESULT_OK)
+	if (code == 0 && locate_table(m->r->a->link, &m->r->a->cluster, m->r->table, &m->to) != RESULT_OK)
 		code = DDB_EXIT_UNAVAILABLE;
 	if (code == DDB_EXIT_UNAVAILABLE)
-		archive_error(m->r->a, code, "table %s: the cluster does not answer", m->table);
+		archive_error(m->r->a, code, "table %s: the cluster does not answer", m->r->table);
 	return code;
 }
 
 /* Open the table to clients, if it exists.  An earlier attempt may have done that already. */
-static int open_table(struct import *m, struct item_build *end)
+static int open_table(struct import *m)
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done done;
@@ -132,62 +128,56 @@ static int open_table(struct import *m, struct item_build *end)
 	attr_put_null(&change, "Restore");
 	item_build_close(&change);
 	if (result == RESULT_OK) {
-		result = ask_admin(m, admin_update(bytes_str(m->table), item_build_view(&change)), &answer, &done);
+		result = ask_admin(m, admin_update(bytes_str(m->r->table), item_build_view(&change)), &answer, &done);
 		m->over = true;
 	}
 	if ((result == RESULT_OK || result == RESULT_NO_TABLE) && m->over &&
-	    ask_admin(m, admin_describe(bytes_str(m->table)), &answer, &done) == RESULT_OK)
-		item_build_name(end, BYTES_LIT("Definition")), item_build_b(end, done.body);
+	    ask_admin(m, admin_describe(bytes_str(m->r->table)), &answer, &done) == RESULT_OK)
+		item_build_name(&m->r->head, BYTES_LIT("Definition")), item_build_b(&m->r->head, done.body);
 	item_build_fini(&change);
 	buf_fini(&answer);
 	if (result == RESULT_OK || result == RESULT_NO_TABLE)
 		return 0;
-	return archive_error(m->r->a, DDB_EXIT_UNAVAILABLE, "table %s: %s", m->table, result_info(result)->name);
+	return archive_error(m->r->a, DDB_EXIT_UNAVAILABLE, "table %s: %s", m->r->table, result_info(result)->name);
 }
 
 /* --- steps -------------------------------------------------------------------------------------------------------- */
 
 static int load_step(struct import *m)
 {
-	struct buf raw = { 0 };
-	struct bytes head, first;
-	int code = job_state_last(m->r, &raw, &head);
+	int code = job_state_load_step(m->r, m->r->steps);
+	struct bytes step = m->r->step;
 
-	if (code == 0) {
-		m->file = attr_number(head, "Files");
-		m->records = attr_number(head, "Records");
-		m->read = attr_number(head, "Read");
-		m->errors = attr_number(head, "Errors");
-		m->bytes = attr_number(head, "Bytes");
-		m->over = attr_number(head, "Over") > 0;
-		first = object_bytes(head, "First");
-		m->first = first.n > 0 ? mem_copy(first.p, first.n) : NULL;
-	}
-	buf_fini(&raw);
-	return code == DDB_EXIT_NEGATIVE ? 0 : code;
+	m->file = attr_number(step, "Files");
+	m->records = attr_number(step, "Records");
+	m->read = attr_number(step, "Read");
+	m->errors = attr_number(step, "Errors");
+	m->bytes = attr_number(step, "Bytes");
+	m->over = attr_number(step, "Over") > 0;
+	buf_set(&m->first, object_bytes(step, "First"));
+	return code;
+}
+
+static void put_counters(const struct import *m, struct item_build *b)
+{
+	attr_put_u64(b, "Read", m->read);
+	attr_put_u64(b, "Items", m->read - m->errors);
+	attr_put_u64(b, "Errors", m->errors);
+	attr_put_u64(b, "Bytes", m->bytes);
 }
 
 static int put_step(struct import *m)
 {
-	struct item_build b;
-	int code;
+	struct item_build *b = &m->r->head;
 
-	item_build_init(&b);
-	item_build_item(&b);
-	attr_put_u64(&b, "Files", m->file);
-	attr_put_u64(&b, "Records", m->records);
-	attr_put_u64(&b, "Read", m->read);
-	attr_put_u64(&b, "Items", m->read - m->errors);
-	attr_put_u64(&b, "Errors", m->errors);
-	attr_put_u64(&b, "Bytes", m->bytes);
-	attr_put_u64(&b, "Over", m->over);
-	job_state_put_progress(&b, m->done, m->total);
-	if (m->first != NULL)
-		attr_put_str(&b, "First", m->first);
-	item_build_close(&b);
-	code = job_state_step(m->r, &b);
-	item_build_fini(&b);
-	return code;
+	put_counters(m, b);
+	attr_put_u64(b, "Files", m->file);
+	attr_put_u64(b, "Records", m->records);
+	attr_put_u64(b, "Over", m->over);
+	job_state_put_progress(m->r, m->done, m->total);
+	if (m->first.n > 0)
+		attr_put_s(b, "First", buf_view(&m->first));
+	return job_state_step(m->r);
 }
 
 /* --- items -------------------------------------------------------------------------------------------------------- */
@@ -237,26 +227,18 @@ static const char *check_item(struct import *m, struct bytes item)
 	return (const char *)m->why.p;
 }
 
-/* Steps are items, so their strings must be UTF-8.  A file name or a truncated message may not be. */
-static char *describe_refusal(const char *file, uint64_t line, const char *why)
-{
-	char *raw = mem_fmt("%s, line %" PRIu64 ": %s", file, line, why);
-	struct buf text = { 0 };
-
-	escape_put(&text, bytes_str(raw), "");
-	buf_u8(&text, 0);
-	free(raw);
-	return (char *)text.p;
-}
-
+/* A file name or a truncated message may not be UTF-8, which the strings of a step must be. */
 static void reject_item(struct import *m, const char *file, uint64_t line, const char *why)
 {
-	if (m->first == NULL)
-		m->first = describe_refusal(file, line, why);
+	char *text = mem_fmt("%s, line %" PRIu64 ": %s", file, line, why);
+
+	if (m->first.n == 0)
+		escape_put(&m->first, bytes_str(text), "");
 	if (m->errors++ < LOGGED_MAX)
-		log_err("%s, line %" PRIu64 ": %s", file, line, why);
+		log_err("%s", text);
 	if (m->errors == LOGGED_MAX + 1)
 		log_err("further refused items are not shown");
+	free(text);
 }
 
 static int add_item(struct import *m)
@@ -296,7 +278,7 @@ static int read_file(struct import *m, const struct import_source *s)
 			code = add_item(m);
 	}
 	if (code == 0 && r == IMPORT_FILE_FAILED && d.result != REPO_OK) {
-		code = export_target_failed(m->r, m->from.bucket.repo, d.result);
+		code = export_target_check(m->r, m->from.bucket.repo, d.result);
 	} else if (code == 0 && r == IMPORT_FILE_FAILED) {
 		m->read++;
 		reject_item(m, s->name, f.line, f.message); /* counts for the rest of the file */
@@ -335,16 +317,11 @@ int import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX])
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done done;
-	struct value restore;
-	struct bytes is = BYTES_NONE;
 	enum result r = rpc_admin_ask(a->link, &a->cluster, admin_describe(bytes_str(table)), &answer, &done);
 
-	if (r == RESULT_OK && item_get(done.body, BYTES_LIT("Restore"), &restore) && restore.tag == ITEM_M)
-		is = object_bytes(restore.body, "Import");
-	if (is.n >= JOB_STATE_ID_MAX)
-		is.n = 0;
-	memcpy(id, is.n > 0 ? (const char *)is.p : "", is.n);
-	id[is.n] = '\0';
+	if (r != RESULT_OK ||
+	    !text_to_string(attr_string(attr_map(done.body, "Restore"), "Import"), id, JOB_STATE_ID_MAX))
+		id[0] = '\0';
 	buf_fini(&answer);
 	if (r == RESULT_OK || r == RESULT_NO_TABLE || r == RESULT_INVALID)
 		return 0;
@@ -356,11 +333,9 @@ int import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX])
 static bool read_request(struct import *m)
 {
 	struct bytes asked = m->r->asked, separator = object_bytes(asked, "Delimiter"),
-		     form = object_bytes(asked, "Format"), encoding = object_bytes(asked, "Encoding"),
-		     name = object_bytes(object_bytes(asked, "Definition"), "TableName");
+		     form = object_bytes(asked, "Format"), encoding = object_bytes(asked, "Encoding");
 	struct value v;
 
-	m->table = mem_copy(name.p, name.n);
 	m->encoding = encoding.n > 0 ? mem_copy(encoding.p, encoding.n) : NULL;
 	m->format = (struct import_format){ .encoding = m->encoding,
 		                            .separator = separator.n > 0 ? separator.p[0] : ',',
@@ -370,13 +345,13 @@ static bool read_request(struct import *m)
 		                                                            : IMPORT_JSON };
 	if (item_get(asked, BYTES_LIT("Headers"), &v) && v.tag == ITEM_L)
 		m->format.headers = v.body;
-	return item_check(object_bytes(asked, "Definition")) && name.n > 0;
+	return item_check(object_bytes(asked, "Definition")) && m->r->table[0] != '\0';
 }
 
 static int run_import(struct import *m, const struct archive_options *o)
 {
 	struct value types;
-	int code = job_notice_claim(m->r->a, bytes_str(m->table));
+	int code = job_notice_claim(m->r->a, bytes_str(m->r->table));
 
 	if (code == 0)
 		code = load_step(m);
@@ -393,7 +368,7 @@ static int run_import(struct import *m, const struct archive_options *o)
 	if (!index_set_init(&m->indexes, m->to.table.definition) ||
 	    !item_get(m->to.table.definition, BYTES_LIT("AttributeDefinitions"), &types))
 		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "InternalError", "table %s: its definition is malformed",
-		                      m->table);
+		                      m->r->table);
 	m->format.types = types.body;
 	m->format.key = &m->to.table.key;
 	return read_all(m);
@@ -402,40 +377,32 @@ static int run_import(struct import *m, const struct archive_options *o)
 int import_run(struct job_state *r, const struct archive_options *o)
 {
 	struct import m = { .r = r, .hasher = key_hasher_new() };
-	struct item_build end;
 	int code, opened;
 
 	item_build_init(&m.item);
-	item_build_init(&end);
-	item_build_item(&end);
 	code = read_request(&m)
 	               ? run_import(&m, o)
 	               : job_state_fail(r, DDB_EXIT_USAGE, "ValidationError", "the table's definition is malformed");
 	if (code == 0 && m.errors > 0)
 		code = job_state_fail(r, DDB_EXIT_LINES, "ItemValidationError",
-		                      "%" PRIu64 " of %" PRIu64 " items were refused; the first: %s", m.errors, m.read,
-		                      m.first);
+		                      "%" PRIu64 " of %" PRIu64 " items were refused; the first: %.*s", m.errors,
+		                      m.read, BYTES_ARG(m.first));
 	if (!job_state_is_transient(code)) {
-		opened = open_table(&m, &end);
+		opened = open_table(&m);
 		code = opened != 0 ? opened : code;
 	}
-	attr_put_u64(&end, "Read", m.read);
-	attr_put_u64(&end, "Items", m.read - m.errors);
-	attr_put_u64(&end, "Errors", m.errors);
-	attr_put_u64(&end, "Bytes", m.bytes);
-	code = job_state_done(r, code, &end);
+	put_counters(&m, &r->head);
+	code = job_state_done(r, code);
 	import_source_close(&m.from);
 	index_set_fini(&m.indexes);
 	locate_fini(&m.to);
 	key_hasher_free(m.hasher);
 	last_version_free(m.newest);
 	item_build_fini(&m.item);
-	item_build_fini(&end);
 	buf_fini(&m.key);
 	buf_fini(&m.why);
 	buf_fini(&m.piece);
 	free(m.encoding);
-	free(m.table);
-	free(m.first);
+	buf_fini(&m.first);
 	return code;
 }

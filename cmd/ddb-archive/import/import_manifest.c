@@ -1,6 +1,7 @@
 #include "import/import_manifest.h"
 
 #include <openssl/evp.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,27 +10,20 @@
 #include "base/text.h"
 #include "export/export_file.h"
 #include "format/object.h"
+#include "import/import_source.h"
 #include "json/pjson.h"
 
 #define DATA "data/"
 #define MANIFEST "manifest-files"
-#define MD5_BYTES 16
-#define PART_BYTES ((size_t)8 << 20) /* of a file, fetched at a time */
-
-struct listed {
-	char *name; /* in the bucket; owned */
-	uint8_t md5[MD5_BYTES];
-	bool seen;
-};
+#define MD5_BYTES EXPORT_FILE_MD5_BYTES
 
 struct checking {
 	struct job_state *r;
 	const struct export_target *bucket;
 	const char *prefix;
-	char *dir;           /* of the current export, with its slash; NULL: none yet */
-	struct listed *file; /* those with the prefix, sorted by name */
+	struct import_source *file; /* all with the name DIR/data/NAME, sorted; also empty ones, which may be cut off */
 	size_t files;
-	int code;
+	char *dir; /* of the current export, with its slash */
 };
 
 static int fail_mismatch(const struct checking *c, const char *name, const char *how)
@@ -64,7 +58,7 @@ static int fetch(const struct checking *c, const char *suffix, struct buf *out)
 	                                                                  : repo_get(c->bucket->repo, name, out);
 
 	free(name);
-	return r == REPO_UNAVAILABLE ? export_target_failed(c->r, c->bucket->repo, r) : 0;
+	return r == REPO_UNAVAILABLE ? export_target_check(c->r, c->bucket->repo, r) : 0;
 }
 
 static int check_manifest(const struct checking *c, struct bytes manifest)
@@ -84,30 +78,50 @@ static int check_manifest(const struct checking *c, struct bytes manifest)
 	return code;
 }
 
-static void add_listed(struct checking *c, struct bytes entry)
-{
-	struct bytes key = object_bytes(entry, "dataFileS3Key");
-	struct listed f = { .seen = false };
-	size_t n = 0;
+/* --- the data files ----------------------------------------------------------------------------------------------- */
 
-	while (n < key.n && key.p[key.n - n - 1] != '/')
-		n++;
-	if (n == 0 || !read_md5(object_bytes(entry, "md5Checksum"), f.md5))
-		return;
-	f.name = mem_fmt("%s" DATA "%.*s", c->dir, (int)n, (const char *)key.p + key.n - n);
-	if (!bytes_starts(bytes_str(f.name), bytes_str(c->prefix))) {
-		free(f.name);
-		return;
-	}
-	MEM_PUSH(c->file, c->files, f);
+static int check_file(const struct checking *c, const struct import_source *file, const uint8_t md5[MD5_BYTES])
+{
+	struct import_download d = { .bucket = c->bucket->repo, .source = file };
+	uint8_t is[EVP_MAX_MD_SIZE], piece[BUFSIZ];
+	EVP_MD_CTX *md = EVP_MD_CTX_new();
+
+	if (md == NULL || EVP_DigestInit_ex(md, EVP_md5(), NULL) != 1)
+		abort();
+	for (ssize_t n; (n = import_source_read(&d, piece, sizeof piece)) > 0;)
+		EVP_DigestUpdate(md, piece, (size_t)n);
+	EVP_DigestFinal_ex(md, is, NULL);
+	EVP_MD_CTX_free(md);
+	buf_fini(&d.part);
+	if (d.result == REPO_OK && memcmp(is, md5, MD5_BYTES) != 0)
+		return fail_mismatch(c, file->name, "does not have the MD5 that its manifest lists");
+	return export_target_check(c->r, d.bucket, d.result);
 }
 
-static int by_name(const void *a, const void *b)
+/* entry: a line of the manifest. */
+static int check_entry(const struct checking *c, struct bytes entry)
 {
-	return strcmp(((const struct listed *)a)->name, ((const struct listed *)b)->name);
+	struct bytes key = object_bytes(entry, "dataFileS3Key"), last = BYTES_NONE;
+	uint8_t md5[MD5_BYTES];
+	char *name;
+	size_t i;
+	int code = 0;
+
+	while (key.n > 0)
+		last = text_take_until(&key, '/');
+	if (last.n == 0 || !read_md5(object_bytes(entry, "md5Checksum"), md5))
+		return 0;
+	name = mem_fmt("%s" DATA "%.*s", c->dir, BYTES_ARG(last));
+	ARRAY_BISECT(i, c->files, strcmp(c->file[i].name, name) < 0);
+	if (i < c->files && strcmp(c->file[i].name, name) == 0)
+		code = check_file(c, &c->file[i], md5);
+	else if (bytes_starts(bytes_str(name), bytes_str(c->prefix)))
+		code = fail_mismatch(c, name, "is missing");
+	free(name);
+	return code;
 }
 
-static int begin_export(struct checking *c)
+static int check_export(const struct checking *c)
 {
 	char message[PJSON_MESSAGE_MAX];
 	struct buf manifest = { 0 };
@@ -122,100 +136,52 @@ static int begin_export(struct checking *c)
 		json_read_init(&r, text_line(&rest), JSON_DEPTH_MAX);
 		json_read_next(&r);
 		if (pjson_item(&r, &b, message))
-			add_listed(c, item_build_view(&b));
+			code = check_entry(c, item_build_view(&b));
 		json_read_fini(&r);
 	}
-	if (c->files > 0)
-		qsort(c->file, c->files, sizeof *c->file, by_name);
 	item_build_fini(&b);
 	buf_fini(&manifest);
 	return code;
 }
 
-static void end_export(struct checking *c)
-{
-	for (size_t i = 0; i < c->files; i++) {
-		if (c->code == 0 && !c->file[i].seen)
-			c->code = fail_mismatch(c, c->file[i].name, "is missing");
-		free(c->file[i].name);
-	}
-	c->files = 0;
-	free(c->dir);
-}
-
-/* --- the data files ----------------------------------------------------------------------------------------------- */
-
-static int check_file(const struct checking *c, const struct listed *f, uint64_t bytes)
-{
-	EVP_MD_CTX *md = EVP_MD_CTX_new();
-	enum repo_result r = REPO_OK;
-	uint8_t is[EVP_MAX_MD_SIZE];
-	struct buf part = { 0 };
-
-	if (md == NULL || EVP_DigestInit_ex(md, EVP_md5(), NULL) != 1)
-		abort();
-	for (uint64_t at = 0; at < bytes && r == REPO_OK; at += PART_BYTES) {
-		buf_clear(&part);
-		r = repo_get_part(c->bucket->repo, f->name, at,
-		                  bytes - at < PART_BYTES ? (size_t)(bytes - at) : PART_BYTES, &part);
-		EVP_DigestUpdate(md, part.p, part.n);
-	}
-	EVP_DigestFinal_ex(md, is, NULL);
-	EVP_MD_CTX_free(md);
-	buf_fini(&part);
-	if (r != REPO_OK)
-		return export_target_failed(c->r, c->bucket->repo, r);
-	return memcmp(is, f->md5, MD5_BYTES) == 0
-	               ? 0
-	               : fail_mismatch(c, f->name, "does not have the MD5 that its manifest lists");
-}
-
-/* Is the name DIR/data/NAME?  *n: the length of DIR/, which may be 0. */
-static bool is_data(const char *name, size_t *n)
+/* Is the name DIR/data/NAME?  *dir: DIR with its slash, which may be empty. */
+static bool is_data(const char *name, struct bytes *dir)
 {
 	const char *slash = strrchr(name, '/');
 
-	if (slash == NULL || (size_t)(slash + 1 - name) < strlen(DATA))
+	*dir = (struct bytes){ (const uint8_t *)name, slash != NULL ? (size_t)(slash + 1 - name) : 0 };
+	if (!bytes_is(*dir, DATA) && !bytes_ends(*dir, BYTES_LIT("/" DATA)))
 		return false;
-	*n = (size_t)(slash + 1 - name) - strlen(DATA);
-	return strncmp(name + *n, DATA, strlen(DATA)) == 0 && (*n == 0 || name[*n - 1] == '/');
+	dir->n -= strlen(DATA);
+	return true;
 }
 
-static int find_name(const void *name, const void *f)
-{
-	return strcmp(name, ((const struct listed *)f)->name);
-}
-
-static bool check_one(void *arg, const char *name, uint64_t bytes)
+static bool add_data_file(void *arg, const char *name, uint64_t bytes)
 {
 	struct checking *c = arg;
-	struct listed *f;
-	size_t n;
+	struct bytes dir;
 
-	if (!is_data(name, &n) || export_target_is_in_archive(c->bucket, name))
-		return true;
-	if (c->dir == NULL || !bytes_is((struct bytes){ (const uint8_t *)name, n }, c->dir)) {
-		end_export(c);
-		c->dir = mem_copy(name, n);
-		if (c->code == 0)
-			c->code = begin_export(c);
-	}
-	f = c->code == 0 && c->files > 0 ? bsearch(name, c->file, c->files, sizeof *c->file, find_name) : NULL;
-	if (f != NULL) {
-		f->seen = true;
-		c->code = check_file(c, f, bytes);
-	}
-	return c->code == 0;
+	if (is_data(name, &dir) && !export_target_is_in_archive(c->bucket, name))
+		MEM_PUSH(c->file, c->files, (struct import_source){ mem_str(name), bytes });
+	return true;
 }
 
 int import_manifest_check(struct job_state *r, const struct export_target *b, const char *prefix)
 {
 	struct checking c = { .r = r, .bucket = b, .prefix = prefix };
-	enum repo_result listed = repo_list(b->repo, prefix, NULL, check_one, &c);
+	int code = export_target_check(r, b->repo, repo_list(b->repo, prefix, NULL, add_data_file, &c));
+	struct bytes dir;
 
-	if (c.code == 0 && listed != REPO_OK)
-		c.code = export_target_failed(r, b->repo, listed);
-	end_export(&c);
+	for (size_t i = 0; i < c.files && code == 0; i++) {
+		if (!is_data(c.file[i].name, &dir) || (c.dir != NULL && bytes_is(dir, c.dir)))
+			continue;
+		free(c.dir);
+		c.dir = mem_copy(dir.p, dir.n);
+		code = check_export(&c);
+	}
+	for (size_t i = 0; i < c.files; i++)
+		free(c.file[i].name);
 	free(c.file);
-	return c.code;
+	free(c.dir);
+	return code;
 }

@@ -17,10 +17,7 @@ static bool is_manifest(const char *name)
 		                             "manifest-summary.json",   "manifest-summary.md5" };
 	const char *slash = strrchr(name, '/');
 
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (strcmp(slash != NULL ? slash + 1 : name, names[i]) == 0)
-			return true;
-	return false;
+	return bytes_among(bytes_str(slash != NULL ? slash + 1 : name), names, ARRAY_LEN(names));
 }
 
 /* S3 tools use empty objects as folders. */
@@ -38,15 +35,14 @@ int import_source_open(struct job_state *r, const struct archive_options *o, str
                        struct import_sources *out)
 {
 	struct bytes prefix = object_bytes(where, "Prefix");
-	enum repo_result listed;
 	int code;
 
 	*out = (struct import_sources){ .prefix = mem_copy(prefix.p, prefix.n) };
-	code = export_target_open(r, o, where, out->prefix, false, &out->bucket);
+	code = export_target_open(r, o, where, out->prefix, &out->bucket);
 	if (code != 0)
 		return code;
-	listed = repo_list(out->bucket.repo, out->prefix, NULL, add_source, out);
-	return listed == REPO_OK ? 0 : export_target_failed(r, out->bucket.repo, listed);
+	return export_target_check(r, out->bucket.repo,
+	                           repo_list(out->bucket.repo, out->prefix, NULL, add_source, out));
 }
 
 void import_source_close(struct import_sources *s)

@@ -152,15 +152,13 @@ int mend_read(struct archive *a, uint64_t table, uint64_t time, uint64_t read_ms
 static int enter_backup(struct archive *a, void *arg)
 {
 	const struct mend_backup *b = arg;
-	struct job_state in_edit = *b->r;
 	uint64_t findings;
 	int code = rows_get(a, NULL, "%s/" RECORDS_DONE, b->r->dir);
 
 	if (code != DDB_EXIT_NEGATIVE || (code = findings_hash(a, &findings)) != 0)
 		return code;
-	in_edit.a = a;
-	code = findings == b->findings ? backup_done(&in_edit, b->time, b->finished) : MEND_READ_AGAIN;
-	return code == 0 ? backup_unmark_lost(a, strchr(b->r->dir, '/') + 1) : code;
+	code = findings == b->findings ? backup_enter(a, b->r, b->time, b->finished, true) : MEND_READ_AGAIN;
+	return code == 0 ? backup_unmark_lost(a, b->r->id) : code;
 }
 
 int mend_finish_backup(struct mend_backup *b)

@@ -23,8 +23,8 @@ int mend_tables(struct archive *a, char *const *names, size_t n);
 int mend_read(struct archive *a, uint64_t table, uint64_t time, uint64_t read_ms, bool *is_lost);
 
 struct mend_backup {
-	const struct job_state *r;
-	uint64_t time, finished; /* as for backup_done */
+	struct job_state *r;
+	uint64_t time, finished; /* as for backup_enter */
 	uint64_t findings;       /* from findings_hash, before the backup was read */
 };
 

@@ -35,20 +35,14 @@ static void host_end(struct host *h)
 	process_end(&h->a);
 }
 
-/* Leaves the item open. */
-static void build_text(struct item_build *b, const char *text)
-{
-	item_build_init(b);
-	item_build_item(b);
-	attr_put_str(b, "Text", text);
-}
-
 static void create(unsigned level, const char *kind, const char *text)
 {
 	struct archive a = process_begin(level);
 	struct item_build b;
 
-	build_text(&b, text);
+	item_build_init(&b);
+	item_build_item(&b);
+	attr_put_str(&b, "Text", text);
 	item_build_close(&b);
 	CHECK_INT(job_state_create(&a, kind, ID, &b), 0);
 	item_build_fini(&b);
@@ -57,25 +51,14 @@ static void create(unsigned level, const char *kind, const char *text)
 
 static int step(struct host *h, const char *text)
 {
-	struct item_build b;
-	int code;
-
-	build_text(&b, text);
-	item_build_close(&b);
-	code = job_state_step(&h->r, &b);
-	item_build_fini(&b);
-	return code;
+	attr_put_str(&h->r.head, "Text", text);
+	return job_state_step(&h->r);
 }
 
 static int finish(struct host *h, const char *text)
 {
-	struct item_build b;
-	int code;
-
-	build_text(&b, text);
-	code = job_state_done(&h->r, 0, &b);
-	item_build_fini(&b);
-	return code;
+	attr_put_str(&h->r.head, "Text", text);
+	return job_state_done(&h->r, 0);
 }
 
 static bool has_attribute(unsigned level, const char *kind, const char *name, const char *value)

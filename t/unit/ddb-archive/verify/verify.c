@@ -672,9 +672,11 @@ TEST(a_backup_is_read_again_if_a_check_has_found_damage_since_its_reading)
 {
 	BENCH_IN_BOTH_FORMATS {
 		const char *id = "00000000000001-00000000";
-		struct job_state r = { .a = &bench, .kind = BACKUP_KIND, .dir = mem_fmt(BACKUP_KIND "/%s", id), .lock = -1 };
+		struct job_state r = { .a = &bench, .kind = BACKUP_KIND, .id = id, .dir = mem_fmt(BACKUP_KIND "/%s", id), .lock = -1 };
 		struct mend_backup b = { &r, .time = 5000, .finished = 5000 };
 
+		item_build_init(&r.head);
+		item_build_item(&r.head);
 		put_history();
 		put_backup(id, 0);
 		CHECK_INT(findings_hash(&bench, &b.findings), 0);
