@@ -36,6 +36,13 @@
 
 /* --- timers ------------------------------------------------------------------------------------------------------- */
 
+void agent_ask(struct agent *g, struct admin_request request,
+               void (*done)(void *g, enum result result, const struct msg_admin_done *m))
+{
+	rpc_admin_send(&(struct rpc_admin_async){ g->autoadmin, request, .deadline_ms = clock_ms() + ANSWER_MS }, done,
+	               g);
+}
+
 /* After a rescue or a fork.  Each job is repeated until it succeeds, and then notes that it has. */
 static void adopt_predecessor(struct agent *g)
 {
@@ -82,12 +89,9 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 		return;
 	adopt_predecessor(g);
 	agent_resume_jobs(g);
-	agent_forget_tables(g);
 	for (struct msg_listed_table t = { .next = m->body }; admin_archived_answer(t.next, &t);) {
 		if (t.restoring)
 			MEM_PUSH(closed, n, (struct agent_closed){ t.id, t.name });
-		else
-			agent_remember_table(g, t.id, t.name);
 		recovery |= !t.restoring;
 	}
 	agent_queue_restores(g, closed, n);
@@ -101,11 +105,11 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 	health_set_following(g->health, recovery);
 }
 
-static void on_prune(uv_timer_t *t)
+static void start_prune(struct agent *g)
 {
-	struct agent *g = t->data;
 	char *most = mem_fmt("%" PRIu64, g->max_bytes);
 
+	g->prune_ms = clock_ms() + PRUNE_MS;
 	if (g->max_bytes > 0)
 		job_start(g->jobs, (const char *const[]){ "prune", "--quiet", "--max-bytes", most, NULL });
 	else
@@ -122,14 +126,6 @@ static void on_keys(void *arg, enum result result, const struct msg_admin_done *
 		g->has_keys = true;
 }
 
-static void ask_for_keys(struct agent *g)
-{
-	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
-	                                          .request = admin_access_read(&(struct msg_access_read){ 0 }),
-	                                          .deadline_ms = clock_ms() + ANSWER_MS },
-	               on_keys, g);
-}
-
 static void on_poll(uv_timer_t *t)
 {
 	struct agent *g = t->data;
@@ -140,20 +136,24 @@ static void on_poll(uv_timer_t *t)
 		raise(SIGTERM);
 		return;
 	}
+	if (clock_ms() >= g->prune_ms)
+		start_prune(g);
 	agent_keys_count(g);
 	agent_attend_jobs(g);
 	if (!g->has_keys)
-		ask_for_keys(g);
-	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
-	                                          .request = admin_archived(bytes_str(g->host), BYTES_NONE),
-	                                          .deadline_ms = clock_ms() + ANSWER_MS },
-	               on_table_list, g);
+		agent_ask(g, admin_access_read(&(struct msg_access_read){ 0 }), on_keys);
+	agent_ask(g, admin_archived(bytes_str(g->host), BYTES_NONE), on_table_list);
+}
+
+static bool is_polling(const struct agent *g)
+{
+	return g->stopped_ms == 0 && uv_is_active((const uv_handle_t *)&g->timer);
 }
 
 void agent_poll_now(struct agent *g)
 {
-	if (uv_is_active((uv_handle_t *)&g->poll))
-		uv_timer_start(&g->poll, on_poll, 0, POLL_MS);
+	if (is_polling(g))
+		uv_timer_start(&g->timer, on_poll, 0, POLL_MS);
 }
 
 /* --- startup and shutdown ----------------------------------------------------------------------------------------- */
@@ -183,12 +183,10 @@ static void drain(void *arg)
 {
 	struct agent *g = arg;
 
-	uv_timer_stop(&g->poll);
-	uv_timer_stop(&g->prune);
 	health_stop(g->health);
 	job_stop_all(g->jobs);
 	g->stopped_ms = clock_ms();
-	uv_timer_start(&g->end, on_end, 0, END_POLL_MS);
+	uv_timer_start(&g->timer, on_end, 0, END_POLL_MS);
 }
 
 static void describe_archive(const struct agent *g, const struct cluster *c, struct buf *out)
@@ -205,7 +203,7 @@ static void on_cluster_file(void *arg)
 
 	describe_archive(g, &g->file.now, &now);
 	if (g->archive.n > 0 && !bytes_eq(buf_view(&now), buf_view(&g->archive)) &&
-	    home_has(g->d.home, SETTINGS_COPY_DOCUMENT) && uv_is_active((uv_handle_t *)&g->poll)) {
+	    home_has(g->d.home, SETTINGS_COPY_DOCUMENT) && is_polling(g)) {
 		log_info("the cluster's archive has changed; the agent ends, to start anew with it");
 		buf_clear(&g->archive);
 		raise(SIGTERM);
@@ -248,12 +246,10 @@ static int serve(struct agent *g, const struct archive_options *o)
 	job_notice_host(&g->a, g->host);
 	archive_args(&g->a, o, g->options);
 	g->jobs = job_list_new(&g->d.loop, &(struct job_options){ SPAWN_SELF, g->options, g->at_once, JOB_RETRY_MS });
-	uv_timer_init(&g->d.loop, &g->poll);
-	uv_timer_init(&g->d.loop, &g->prune);
-	uv_timer_init(&g->d.loop, &g->end);
-	g->poll.data = g->prune.data = g->end.data = g;
-	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
-	uv_timer_start(&g->poll, on_poll, FIRST_POLL_MS, POLL_MS);
+	uv_timer_init(&g->d.loop, &g->timer);
+	g->timer.data = g;
+	g->prune_ms = clock_ms() + PRUNE_MS;
+	uv_timer_start(&g->timer, on_poll, FIRST_POLL_MS, POLL_MS);
 	folder_load_pages(&g->a);
 	if (!open_pools(g))
 		return DDB_EXIT_IO;
@@ -291,11 +287,8 @@ static int open_and_serve(struct agent *g, const struct archive_options *wanted)
 	daemon_limit_log(&g->d); /* archive_open has set the level of a command */
 	if (code == 0)
 		code = serve(g, &o);
-	if (g->jobs != NULL) {
-		uv_close((uv_handle_t *)&g->poll, NULL);
-		uv_close((uv_handle_t *)&g->prune, NULL);
-		uv_close((uv_handle_t *)&g->end, NULL);
-	}
+	if (g->jobs != NULL)
+		uv_close((uv_handle_t *)&g->timer, NULL);
 	for (size_t i = 0; i < AGENT_POOLS; i++)
 		pool_close(g->pool[i]);
 	health_close(g->health);
@@ -320,7 +313,6 @@ int agent_run(const struct agent_options *o)
 	for (size_t i = 0; i < AGENT_KINDS; i++)
 		listing_fini(&g->listing[i]);
 	job_list_free(g->jobs);
-	agent_forget_tables(g);
 	for (size_t i = 0; g->options[i] != NULL; i++)
 		free(g->options[i]);
 	free(g);

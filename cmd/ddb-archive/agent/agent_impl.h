@@ -3,7 +3,7 @@
  *	agent.c           startup, shutdown and timers
  *	agent_request.c   dispatches requests, and sends answers
  *	agent_records.c   finds and lists records
- *	agent_queue.c     queues jobs, and limits their number
+ *	agent_queue.c     the kinds of jobs; queues them, and limits their number
  *	agent_keys.c      the bytes under each key
  *	agent_backup.c    backups
  *	agent_restore.c   restores and the restorable window
@@ -12,26 +12,15 @@
 #ifndef ARCHIVE_AGENT_AGENT_IMPL_H
 #define ARCHIVE_AGENT_AGENT_IMPL_H
 
-#include <uthash.h>
-
 #include "agent/agent.h"
 #include "agent/listing.h"
 #include "agent/pool.h"
 #include "agent/verifier.h"
-#include "daemon/daemon.h"
-#include "format/archive.h"
 #include "format/job_state.h"
 #include "home/cluster_watch.h"
-#include "pitr/pitr.h"
 #include "proto/admin.h"
 #include "proto/result.h"
 #include "run/job.h"
-
-struct agent_table {
-	UT_hash_handle hh;
-	uint64_t table;
-	char name[];
-};
 
 enum agent_pool {
 	AGENT_REQUESTS,
@@ -39,8 +28,16 @@ enum agent_pool {
 	AGENT_POOLS,
 };
 
-#define AGENT_KINDS 4
-extern const char *const agent_kind_names[AGENT_KINDS]; /* backups come first */
+#define AGENT_KINDS (JOB_BULK + 1) /* the first queues, whose jobs have records */
+
+/* What the agent knows of the jobs of a queue, and the texts of the API for them. */
+extern const struct agent_kind {
+	const char *name; /* of their records and of the sub-command */
+	const char *plural;
+	size_t most; /* that may be in progress */
+	enum result none, conflict;
+	const char *not_found, *mismatch; /* the texts of these two results */
+} agent_kinds[JOB_QUEUES];
 
 /* Reads the records once after the start, to resume the jobs that were unfinished when the last agent stopped. */
 struct agent_resumption {
@@ -67,26 +64,25 @@ struct agent {
 	char host[JOB_NOTICE_HOST_BYTES];
 	size_t requests;                 /* that are not answered yet */
 	char *options[ARCHIVE_ARGS_MAX]; /* passed to every job; owned */
-	uv_timer_t poll, prune;
+	uv_timer_t timer;                /* polls autoadmin; while stopping, it waits for the last job and request */
+	uint64_t prune_ms;               /* when prune is due */
 	struct agent_census {
 		struct pool_task task; /* must be the first field */
 		uint64_t due_ms;       /* UINT64_MAX: it is under way */
 	} census;
 	uint64_t counted_ms;         /* when it last started a count of the keys; 0: never */
-	uv_timer_t end;              /* while stopping: waits for the last job and request */
-	uint64_t stopped_ms;         /* when that began; 0: it has not */
+	uint64_t stopped_ms;         /* when it began to stop; 0: it has not */
 	uint64_t at_once;            /* jobs of each queue */
 	size_t creating[JOB_QUEUES]; /* requests that may yet add a job */
 	size_t unseen;               /* restores that have begun since the last poll */
 	uint64_t max_bytes;          /* of the archive; 0: no limit */
-	struct agent_table *tables;  /* uthash by name: those with point-in-time recovery */
 	bool has_keys;               /* the cluster has had users, roles or keys */
 	bool has_adopted;            /* it has looked for the predecessor of a rescued cluster */
 };
 
 /*
  * A request passes between the loop and a thread, which never use it at the same time.  A function that uses `g` runs
- * on the loop, and one that uses `a` on a thread.  Only agent_listing is for the thread of AGENT_LISTINGS.
+ * on the loop, and one that uses `a` on a thread.  But g->listing is for the thread of AGENT_LISTINGS.
  */
 struct agent_request {
 	struct pool_task task; /* must be the first field */
@@ -97,13 +93,11 @@ struct agent_request {
 	enum admin_verb verb;
 	struct bytes raw;
 	enum agent_pool pool;
-	bool has_begun; /* then it is brought to its end, however long it waits */
 	void (*work)(struct agent_request *q), (*then)(struct agent_request *q);
-	const struct agent_kind *kind; /* of the records that it is about */
-	enum job_queue queue;          /* in which it has reserved a place; JOB_QUEUES: none */
-	bool has_room;                 /* that queue was not full */
-	uint64_t table;                /* the id of the source table; 0: unknown */
-	char id[JOB_STATE_ID_MAX];     /* of its record */
+	enum job_queue kind;       /* of the records that it is about */
+	enum job_queue queue;      /* in which it has reserved a place; JOB_QUEUES: none */
+	bool has_room;             /* that queue was not full */
+	char id[JOB_STATE_ID_MAX]; /* of its record */
 	struct item_build build;
 	/* the answer */
 	enum result result;
@@ -114,18 +108,18 @@ struct agent_request {
 /* --- agent.c */
 
 void agent_poll_now(struct agent *g); /* ask autoadmin for its tables, unless the agent is stopping */
+/* Ask autoadmin once, from the loop.  g is the argument of done. */
+void agent_ask(struct agent *g, struct admin_request request,
+               void (*done)(void *g, enum result result, const struct msg_admin_done *m));
 
 /* --- agent_request.c ---------------------------------------------------------------------------------------------- */
 void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);
 /*
- * Call work on a thread, and `then` on the loop.  If work has refused the request, it is finished instead.  In the pool
- * AGENT_REQUESTS the work finds the manifest up to date.
+ * Call work on a thread, and finish the request.  In between, `then` runs on the loop, unless it is NULL or work has
+ * rejected the request.  In the pool AGENT_REQUESTS the work finds the manifest up to date.
  */
 void agent_defer(struct agent_request *q, enum agent_pool pool, void (*work)(struct agent_request *q),
                  void (*then)(struct agent_request *q));
-/* Ask autoadmin once.  The request is the argument of done. */
-void agent_ask(struct agent_request *q, struct admin_request request,
-               void (*done)(void *q, enum result result, const struct msg_admin_done *m));
 void agent_finish(struct agent_request *q); /* send the answer, and free q */
 
 /* These only set the answer. */
@@ -144,29 +138,13 @@ void agent_fail_for(struct agent_request *q, int code, const char *why);
  */
 bool agent_may_see(struct bytes name, struct bytes record);
 
-#define AGENT_BULK_MARK ":bulk-operation/"
-
-struct agent_kind {
-	const char *name; /* of records and the sub-command */
-	const char *arn;  /* name of the attribute */
-	enum result none;
-	const char *not_found;
-	bool newest_first;
-	/* Builds the record q->id in q->build.  DDB_EXIT_NEGATIVE: the archive `of` has none that clients may see. */
-	int (*get)(struct agent_request *q, struct archive *of);
-	/* Builds all->v[i] in q->build.  False: the listing leaves it out. */
-	bool (*select)(struct agent_request *q, const struct records *all, size_t i);
-};
-
 /*
  * On a thread: set q->id, and build the record with this ARN in q->build.  *of: the archive that has it, which is the
  * cluster's or a predecessor's.  Returns false after refusing the request.
  */
 bool agent_find(struct agent_request *q, struct bytes arn, struct archive *of);
-void agent_list(struct agent_request *q);                     /* finishes the request */
-const struct records *agent_listing(struct agent_request *q); /* all of q->kind; NULL after refusing the request */
-/* Build a copy of the record in q->build, without this attribute.  The item stays open. */
-void agent_copy_without(struct agent_request *q, struct bytes record, const char *attribute);
+void agent_describe(struct agent_request *q); /* the work that responds with the record q->m.name */
+void agent_list(struct agent_request *q);     /* finishes the request */
 
 /* --- agent_queue.c */
 void agent_reserve(struct agent_request *q, enum job_queue queue); /* until the request is finished */
@@ -177,10 +155,10 @@ void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table); /* t
 void agent_resume_jobs(struct agent *g);                                    /* make the next attempt, if one is due */
 void agent_attend_jobs(struct agent *g); /* tell autoadmin of its jobs, and take over those that nobody has */
 /*
- * Ask autoadmin to create the table that a job of this host will fill.  Its answer becomes that of the request,
- * or UNAVAILABLE if none came.
+ * On a thread: ask autoadmin to create the table that a job of this host will fill.  Its answer becomes that of the
+ * request, or UNAVAILABLE if none came.
  */
-void agent_create(struct agent_request *q, struct bytes definition, void (*then)(struct agent_request *q));
+void agent_create(struct agent_request *q, struct bytes definition);
 
 struct agent_closed { /* a table that waits to be filled */
 	uint64_t id;
@@ -194,21 +172,15 @@ void agent_keys_count(struct agent *g); /* start a count if one is due */
 void agent_keys_print_metrics(void *agent, struct buf *out, struct process_state *state);
 
 /* --- agent_backup.c */
-extern const struct agent_kind agent_backups;
 void agent_backup(struct agent_request *q); /* verbs backup-* */
 
 /* --- agent_restore.c */
-void agent_remember_table(struct agent *g, uint64_t table, struct bytes name);
-void agent_forget_tables(struct agent *g);
-void agent_identify_table(struct agent_request *q, struct bytes name); /* on the loop: sets q->table */
 /* Does this time of the table lie in the archive of a predecessor?  Returns 0, or an exit code after logging why. */
 int agent_is_before_recovery(struct agent_request *q, uint64_t time, bool *is);
 void agent_window(struct agent_request *q);
 void agent_restore(struct agent_request *q);
 
 /* --- agent_transfer.c */
-void agent_export(struct agent_request *q); /* verbs export-* */
-void agent_import(struct agent_request *q); /* verbs import-* */
-void agent_bulk(struct agent_request *q);   /* verbs bulk-* */
+void agent_transfer(struct agent_request *q); /* verbs export-*, import-* and bulk-* */
 
 #endif

@@ -19,22 +19,24 @@
 #include "import/import.h"
 #include "timeline/timeline.h"
 
-#define BACKUPS_MAX 500
-#define BULK_PUTS_MAX 50
-#define EXPORTS_MAX 300
-#define IMPORTS_MAX 50
-#define RESTORES_MAX 50
-#define ANSWER_MS 10000
-#define RETRY_MS 2000 /* after the records could not be read */
+#define CREATE_MS 4000 /* patience for a claim, and for a creation; enough for a failover of autoadmin */
+#define RETRY_MS 2000  /* after the records could not be read */
 #define RETRY_MS_MAX 30000
 
-static const struct {
-	size_t most;
-	const char *what;
-} limits[JOB_QUEUES] = {
-	[JOB_BACKUP] = { BACKUPS_MAX, "backups" },   [JOB_SYSTEM_BACKUP] = { BACKUPS_MAX, "backups of deleted tables" },
-	[JOB_EXPORT] = { EXPORTS_MAX, "exports" },   [JOB_IMPORT] = { IMPORTS_MAX, "imports" },
-	[JOB_BULK] = { BULK_PUTS_MAX, "bulk puts" }, [JOB_RESTORE] = { RESTORES_MAX, "restores" },
+#define DUPLICATE "conflict: Duplicate request detected with conflicting parameters"
+
+/* DynamoDB says twice that an export is not found. */
+const struct agent_kind agent_kinds[JOB_QUEUES] = {
+	[JOB_BACKUP] = { BACKUP_KIND, "backups", 500, RESULT_NO_BACKUP, .not_found = "Backup not found" },
+	[JOB_SYSTEM_BACKUP] = { BACKUP_KIND, "backups of deleted tables", .most = 500 },
+	[JOB_EXPORT] = { EXPORT_KIND, "exports", 300, RESULT_NO_EXPORT, RESULT_EXPORT_CONFLICT,
+	                 "Export not found: Export not found", "Export " DUPLICATE },
+	[JOB_IMPORT] = { IMPORT_KIND, "imports", 50, RESULT_NO_IMPORT, RESULT_IMPORT_CONFLICT, "Import not found",
+	                 "Import " DUPLICATE },
+	[JOB_BULK] = { JOB_STATE_BULK, "bulk puts", 50, RESULT_NO_TABLE, RESULT_IMPORT_CONFLICT,
+	               "Bulk operation not found",
+	               "The ClientToken was used in the last 8 hours for a bulk put with other parameters" },
+	[JOB_RESTORE] = { "restore", "restores", .most = 50 },
 };
 
 void agent_reserve(struct agent_request *q, enum job_queue queue)
@@ -43,7 +45,7 @@ void agent_reserve(struct agent_request *q, enum job_queue queue)
 	size_t jobs = job_count(g->jobs, queue) + g->creating[queue] + (queue == JOB_RESTORE ? g->unseen : 0);
 
 	q->queue = queue;
-	q->has_room = jobs < limits[queue].most;
+	q->has_room = jobs < agent_kinds[queue].most;
 	g->creating[queue]++;
 }
 
@@ -56,7 +58,7 @@ bool agent_has_room(struct agent_request *q)
 	snprintf(text, sizeof text,
 	         "Subscriber limit exceeded: Only %zu %s can be in progress at once. Please retry when one of them has "
 	         "ended",
-	         limits[q->queue].most, limits[q->queue].what);
+	         agent_kinds[q->queue].most, agent_kinds[q->queue].plural);
 	agent_answer(q, RESULT_LIMIT, bytes_str(text));
 	return false;
 }
@@ -65,16 +67,7 @@ bool agent_has_room(struct agent_request *q)
 
 void agent_start(struct agent *g, enum job_queue queue, const char *id, struct bytes table)
 {
-	const char *kind = queue == JOB_EXPORT   ? EXPORT_KIND
-	                   : queue == JOB_IMPORT ? IMPORT_KIND
-	                   : queue == JOB_BULK   ? JOB_STATE_BULK
-	                                         : BACKUP_KIND;
-	const char *const args[] = { kind, "--record", id, NULL };
-
-	if (queue == JOB_BACKUP || queue == JOB_EXPORT)
-		job_enqueue_timed(g->jobs, queue, table, args);
-	else
-		job_enqueue(g->jobs, queue, table, args);
+	job_enqueue(g->jobs, queue, table, (const char *const[]){ agent_kinds[queue].name, "--record", id, NULL });
 }
 
 void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table)
@@ -83,27 +76,15 @@ void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table)
 	job_hurry(g->jobs, (const char *const[]){ JOB_STATE_BULK, "--record", id, NULL });
 }
 
-static void ask_autoadmin(struct agent *g, struct admin_request request,
-                          void (*done)(void *arg, enum result result, const struct msg_admin_done *m), void *arg)
+static void resume_job(struct agent *g, enum job_queue kind, const struct record *r)
 {
-	const struct rpc_admin_async ask = { g->autoadmin, request, .deadline_ms = clock_ms() + ANSWER_MS };
+	struct bytes status = object_bytes(r->item, "Status"), table = records_table(r->item);
 
-	rpc_admin_send(&ask, done, arg);
-}
-
-static void resume_job(struct agent *g, const char *kind, const struct record *r)
-{
-	struct bytes status = object_bytes(r->item, "Status"), table = object_bytes(r->item, "TableName");
-
-	if (bytes_is(status, "CREATING"))
-		agent_start(g, bytes_is(object_bytes(r->item, "Type"), "SYSTEM") ? JOB_SYSTEM_BACKUP : JOB_BACKUP,
-		            r->id, table);
-	else if (bytes_is(status, "CANCELLING"))
+	if (bytes_is(status, "CANCELLING"))
 		agent_hurry_bulk(g, r->id, table);
-	else if (bytes_is(status, "IN_PROGRESS") && strcmp(kind, IMPORT_KIND) == 0)
-		agent_start(g, JOB_IMPORT, r->id, object_bytes(object_bytes(r->item, "Definition"), "TableName"));
-	else if (bytes_is(status, "IN_PROGRESS"))
-		agent_start(g, strcmp(kind, EXPORT_KIND) == 0 ? JOB_EXPORT : JOB_BULK, r->id, table);
+	else if (bytes_is(status, "CREATING") || bytes_is(status, "IN_PROGRESS"))
+		agent_start(g, bytes_is(object_bytes(r->item, "Type"), "SYSTEM") ? JOB_SYSTEM_BACKUP : kind, r->id,
+		            table);
 }
 
 static void read_records(struct pool_task *t, struct archive *a)
@@ -111,24 +92,25 @@ static void read_records(struct pool_task *t, struct archive *a)
 	struct agent_resumption *x = (struct agent_resumption *)t;
 
 	x->code = timeline_refresh(a);
-	for (size_t k = 0; k < AGENT_KINDS && x->code == 0; k++)
-		x->code = k == 0 ? backup_list(a, &x->found[k])
-		                 : records_read(a, agent_kind_names[k], NULL, &x->found[k]);
+	if (x->code == 0)
+		x->code = backup_list(a, &x->found[JOB_BACKUP]);
+	for (enum job_queue k = JOB_EXPORT; k < AGENT_KINDS && x->code == 0; k++)
+		x->code = records_read(a, agent_kinds[k].name, NULL, &x->found[k]);
 }
 
 /* Read the backups of the predecessors before a client waits for them. */
 static void prepare_listing(struct pool_task *t, struct archive *a)
 {
-	listing_update(&((struct agent_resumption *)t)->g->listing[0], a, BACKUP_KIND, 0);
+	listing_update(&((struct agent_resumption *)t)->g->listing[JOB_BACKUP], a, BACKUP_KIND, 0);
 }
 
 static void on_records_read(struct pool_task *t)
 {
 	struct agent_resumption *x = (struct agent_resumption *)t;
 
-	for (size_t k = 0; k < AGENT_KINDS; k++) {
+	for (enum job_queue k = 0; k < AGENT_KINDS; k++) {
 		for (size_t i = 0; i < x->found[k].n; i++)
-			resume_job(x->g, agent_kind_names[k], &x->found[k].v[i]);
+			resume_job(x->g, k, &x->found[k].v[i]);
 		records_fini(&x->found[k]);
 	}
 	x->attempts++;
@@ -193,49 +175,29 @@ void agent_attend_jobs(struct agent *g)
 	job_each(g->jobs, JOB_BACKUP, name_job, &list);
 	job_each(g->jobs, JOB_SYSTEM_BACKUP, name_job, &list);
 	job_each(g->jobs, JOB_EXPORT, name_job, &list);
-	ask_autoadmin(g, admin_job_poll(buf_view(&list)), on_unattended, g);
+	agent_ask(g, admin_job_poll(buf_view(&list)), on_unattended);
 	buf_fini(&list);
 }
 
 /* --- tables that jobs fill ---------------------------------------------------------------------------------------- */
 
-/* RESULT_NOT_READY makes the router repeat the request, which hides a short failover from its client. */
-static void on_created(void *arg, enum result result, const struct msg_admin_done *m)
+/*
+ * If autoadmin rejects the claim, the creation fails with a better reason.  RESULT_NOT_READY makes the router repeat the
+ * request.
+ */
+void agent_create(struct agent_request *q, struct bytes definition)
 {
-	struct agent_request *q = arg;
+	struct bytes name = object_bytes(definition, "TableName");
+	const struct rpc_admin create = { admin_create(name, definition), CREATE_MS, .once = true };
+	enum result r = job_notice_send_claim(q->a, name, 0, CREATE_MS);
+	struct msg_admin_done m = { 0 };
+	struct buf answer = { 0 };
 
-	if (m != NULL) {
-		agent_answer(q, result, m->text);
-		buf_bytes(&q->body, m->body);
-	} else {
-		agent_answer(q, result == RESULT_NOT_READY ? result : RESULT_UNAVAILABLE, BYTES_NONE);
-	}
-	agent_poll_now(q->g);
-	q->then(q);
-}
-
-/* If the claim is refused, the creation fails with a better reason, or autoadmin is of an earlier version. */
-static void on_claimed(void *arg, enum result result, const struct msg_admin_done *m)
-{
-	struct agent_request *q = arg;
-	struct bytes definition = buf_view(&q->body);
-
-	if (m == NULL)
-		on_created(q, result, m);
-	else
-		ask_autoadmin(q->g, admin_create(object_bytes(definition, "TableName"), definition), on_created, q);
-}
-
-void agent_create(struct agent_request *q, struct bytes definition, void (*then)(struct agent_request *q))
-{
-	struct item_build b;
-
-	q->then = then;
-	buf_set(&q->body, definition);
-	item_build_init(&b);
-	job_notice_build_claim(&b, &q->g->a, 0);
-	ask_autoadmin(q->g, admin_job_claim(object_bytes(definition, "TableName"), item_build_view(&b)), on_claimed, q);
-	item_build_fini(&b);
+	if (r != RESULT_UNAVAILABLE && r != RESULT_NOT_READY)
+		r = rpc_admin_call(q->a->link, &q->a->cluster, &create, &answer, &m);
+	agent_answer(q, r == RESULT_UNKNOWN ? RESULT_UNAVAILABLE : r, m.text);
+	buf_set(&q->body, m.body);
+	buf_fini(&answer);
 }
 
 static int by_id(const void *a, const void *b)

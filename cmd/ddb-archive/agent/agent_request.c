@@ -5,12 +5,10 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/mem.h"
-#include "calls/rpc_admin.h"
 #include "timeline/timeline.h"
 
 #define REQUESTS_MAX 4096  /* more are refused */
 #define QUEUED_MS_MAX 8000 /* a request that has waited longer is refused: its client is about to give up */
-#define ASK_MS 1000
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
@@ -85,13 +83,12 @@ static void run_work(struct pool_task *t, struct archive *a)
 	int code;
 
 	q->a = a;
-	if (!q->has_begun && clock_ms() > q->came_ms + QUEUED_MS_MAX)
+	if (clock_ms() > q->came_ms + QUEUED_MS_MAX)
 		agent_fail_for(q, DDB_EXIT_UNAVAILABLE, "earlier requests are still waiting for it");
 	else if (q->pool == AGENT_REQUESTS && (code = timeline_refresh(a)) != 0)
 		agent_fail(q, code);
 	else
 		q->work(q);
-	q->has_begun = true;
 	q->a = NULL;
 }
 
@@ -99,10 +96,9 @@ static void on_worked(struct pool_task *t)
 {
 	struct agent_request *q = (struct agent_request *)t;
 
-	if (q->result == RESULT_OK)
+	if (q->result == RESULT_OK && q->then != NULL)
 		q->then(q);
-	else
-		agent_finish(q);
+	agent_finish(q);
 }
 
 void agent_defer(struct agent_request *q, enum agent_pool pool, void (*work)(struct agent_request *q),
@@ -113,16 +109,6 @@ void agent_defer(struct agent_request *q, enum agent_pool pool, void (*work)(str
 	q->work = work;
 	q->then = then;
 	pool_submit(q->g->pool[pool], &q->task);
-}
-
-void agent_ask(struct agent_request *q, struct admin_request request,
-               void (*done)(void *q, enum result result, const struct msg_admin_done *m))
-{
-	const struct rpc_admin_async ask = { .peer = q->g->autoadmin,
-		                             .request = request,
-		                             .deadline_ms = clock_ms() + ASK_MS };
-
-	rpc_admin_send(&ask, done, q);
 }
 
 /* --- dispatch ----------------------------------------------------------------------------------------------------- */

@@ -1,6 +1,5 @@
 /* agent_restore: requests about restores and the restorable window of a table. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "agent/agent_impl.h"
 #include "base/clock.h"
@@ -15,44 +14,15 @@
 #include "format/object.h"
 #include "format/predecessor.h"
 #include "pitr/history.h"
+#include "pitr/pitr.h"
 #include "restore/restore_schema.h"
+#include "run/control_plane.h"
 #include "timeline/timeline.h"
 
 #define PUSH_MS 3000     /* a restore to the latest time waits so long for the last writes */
 #define PERIODS_MAX 1000 /* in one answer; the newest */
 
-/* --- tables with point-in-time recovery --------------------------------------------------------------------------- */
-
-void agent_forget_tables(struct agent *g)
-{
-	struct agent_table *k, *next;
-
-	HASH_ITER(hh, g->tables, k, next) {
-		HASH_DEL(g->tables, k);
-		free(k);
-	}
-}
-
-void agent_remember_table(struct agent *g, uint64_t table, struct bytes name)
-{
-	struct agent_table *k = mem_new(sizeof *k + name.n + 1);
-
-	k->table = table;
-	memcpy(k->name, name.p, name.n);
-	HASH_ADD_KEYPTR(hh, g->tables, k->name, name.n, k);
-}
-
-/* Routers of earlier versions send only the name, which an older table may have had too. */
-void agent_identify_table(struct agent_request *q, struct bytes name)
-{
-	struct agent_table *k = NULL;
-
-	q->table = attr_number(q->m.body, "Table");
-	if (q->table == 0 && name.n > 0)
-		HASH_FIND(hh, q->g->tables, name.p, name.n, k);
-	if (k != NULL)
-		q->table = k->table;
-}
+/* --- the restorable window ---------------------------------------------------------------------------------------- */
 
 /* Has the repository left the question open?  Other failures mean that the archive lacks the table or the time. */
 static bool is_unanswered(int code)
@@ -69,12 +39,18 @@ static void refresh_origins(struct archive of, uint64_t table)
 		found = predecessor_step_back(&of, &table, &found) == 0 && found && folder_refresh(&of) == 0;
 }
 
+/*
+ * Some requests have only the table's name, which an older table in the archive may have had too.  So the cluster is
+ * asked first.
+ */
 static int find_table(struct agent_request *q, struct bytes name, uint64_t *table)
 {
 	char *text = mem_fmt("%.*s", BYTES_ARG(name));
-	struct pitr p = { .table.id = q->table };
-	int code = q->table == 0 ? pitr_find(q->a, text, &p) : 0;
+	struct pitr p = { .table.id = attr_number(q->m.body, "Table") };
+	int code = 0;
 
+	if (p.table.id == 0 && control_plane_find(q->a, text, &p.table.id) != CONTROL_PLANE_PRESENT)
+		code = pitr_find(q->a, text, &p);
 	*table = p.table.id;
 	if (code == 0)
 		refresh_origins(*q->a, *table);
@@ -175,8 +151,7 @@ void agent_window(struct agent_request *q)
 {
 	if (bytes_is(object_bytes(q->m.body, "First"), "push"))
 		start_push(q->g, q->m.name);
-	agent_identify_table(q, q->m.name);
-	agent_defer(q, AGENT_REQUESTS, read_window, agent_finish);
+	agent_defer(q, AGENT_REQUESTS, read_window, NULL);
 }
 
 /* --- restores ----------------------------------------------------------------------------------------------------- */
@@ -253,7 +228,7 @@ static bool find_source(struct agent_request *q, struct archive *of, struct pitr
 
 static bool wants_latest(const struct agent_request *q)
 {
-	return q->table > 0 && object_bytes(q->m.body, "Backup").n == 0 && attr_number(q->m.body, "Time") == 0;
+	return object_bytes(q->m.body, "Backup").n == 0 && attr_number(q->m.body, "Time") == 0;
 }
 
 /* The table may be unable to answer, or the clocks may differ.  Then the last round's time has to do. */
@@ -262,13 +237,16 @@ static void await_push(struct agent_request *q)
 	uint64_t waited_ms = clock_ms() - q->came_ms, asked = clock_wall_us() - waited_ms * 1000;
 	struct coverage c = { .time = 0 };
 	struct wait w = wait_begin(waited_ms < PUSH_MS ? PUSH_MS - waited_ms : 0, WAIT_CLUSTER);
+	uint64_t table;
 
-	while (wait_more(&w) && folder_refresh(q->a) == 0 && tables_get(q->a, q->table, &c) == 0 && c.time < asked)
+	if (find_table(q, object_bytes(q->m.body, "Source"), &table) != 0)
+		return;
+	while (wait_more(&w) && folder_refresh(q->a) == 0 && tables_get(q->a, table, &c) == 0 && c.time < asked)
 		coverage_fini(&c);
 	coverage_fini(&c);
 }
 
-static void define_table(struct agent_request *q)
+static void create_table(struct agent_request *q)
 {
 	struct bytes body = q->m.body, definition = object_bytes(body, "Definition");
 	struct pitr p = { .groups = 0 };
@@ -284,30 +262,25 @@ static void define_table(struct agent_request *q)
 		                           &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"),
 		                                                            time, of.id, q->m.by,
 		                                                            attr_number(body, "Time") > 0 });
+		agent_create(q, item_build_view(&q->build));
 	}
+	if (q->result == RESULT_IN_USE)
+		q->result = RESULT_TABLE_EXISTS;
 	pitr_fini(&p);
 }
 
 /* The next poll of autoadmin starts the job that fills the table. */
 static void on_table_created(struct agent_request *q)
 {
-	q->g->unseen += q->result == RESULT_OK;
-	if (q->result == RESULT_IN_USE)
-		q->result = RESULT_TABLE_EXISTS;
-	agent_finish(q);
-}
-
-static void create_table(struct agent_request *q)
-{
-	agent_create(q, item_build_view(&q->build), on_table_created);
+	q->g->unseen++;
+	agent_poll_now(q->g);
 }
 
 void agent_restore(struct agent_request *q)
 {
-	q->kind = &agent_backups;
+	q->kind = JOB_BACKUP;
 	agent_reserve(q, JOB_RESTORE);
-	agent_identify_table(q, object_bytes(q->m.body, "Source"));
 	if (wants_latest(q))
 		start_push(q->g, object_bytes(q->m.body, "Source"));
-	agent_defer(q, AGENT_REQUESTS, define_table, create_table);
+	agent_defer(q, AGENT_REQUESTS, create_table, on_table_created);
 }

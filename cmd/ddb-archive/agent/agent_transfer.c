@@ -10,24 +10,10 @@
 #include "data/attr.h"
 #include "data/namespace.h"
 #include "folder/folder.h"
-#include "format/job_notice.h"
 #include "format/object.h"
-#include "format/predecessor.h"
 #include "restore/restore_schema.h"
 
 #define TOKEN_MS (8 * 3600000u) /* how long a client token makes a request idempotent */
-
-struct transfer_kind {
-	struct agent_kind of; /* must be the first field */
-	enum job_queue queue;
-	enum result conflict;
-	const char *mismatch;
-};
-
-static const struct transfer_kind *kind_of(const struct agent_request *q)
-{
-	return (const struct transfer_kind *)q->kind;
-}
 
 /* --- earlier requests --------------------------------------------------------------------------------------------- */
 
@@ -56,7 +42,7 @@ static bool has_same_token(const struct agent_request *q, struct bytes record)
 /* A table has one bulk put at a time. */
 static bool is_rival(const struct agent_request *q, struct bytes record)
 {
-	return q->queue == JOB_BULK && attr_number(record, "Ended") == 0 &&
+	return q->kind == JOB_BULK && attr_number(record, "Ended") == 0 &&
 	       attr_number(record, "Table") == attr_number(q->m.body, "Table");
 }
 
@@ -72,38 +58,24 @@ static const struct record *find_earlier(const struct agent_request *q, const st
 /* The records know the requests to all hosts.  Returns DDB_EXIT_BUSY if one of them has decided the response. */
 static int check_is_new(struct agent_request *q, struct archive *a)
 {
+	const struct agent_kind *k = &agent_kinds[q->kind];
 	struct records all = { .n = 0 };
-	int code = records_read(a, q->kind->name, NULL, &all);
+	int code = records_read(a, k->name, NULL, &all);
 	const struct record *same = find_earlier(q, &all, has_same_token), *rival = find_earlier(q, &all, is_rival);
 
 	agent_answer(q, RESULT_OK, BYTES_NONE);
 	if (same != NULL && !has_same_parameters(same->item, q->m.body))
-		agent_answer(q, kind_of(q)->conflict, bytes_str(kind_of(q)->mismatch));
+		agent_answer(q, k->conflict, bytes_str(k->mismatch));
 	else if (same != NULL)
 		buf_set(&q->body, same->item);
 	else if (rival != NULL)
 		agent_refuse(q, RESULT_IN_USE, "The table has a bulk put in progress. Wait for its end, or cancel it",
-		             object_bytes(rival->item, q->kind->arn));
+		             object_bytes(rival->item, job_state_arn_name(k->name)));
 	records_fini(&all);
 	return code == 0 && (same != NULL || rival != NULL) ? DDB_EXIT_BUSY : code;
 }
 
 /* --- creating ----------------------------------------------------------------------------------------------------- */
-
-static void put_arn(struct agent_request *q)
-{
-	const struct cluster *c = &q->a->cluster;
-	struct buf arn = { 0 };
-
-	if (q->queue == JOB_BULK) {
-		buf_fmt(&arn, "arn:aws:dynamodb:%s:%s" AGENT_BULK_MARK "%s", c->region, cluster_account(c), q->id);
-	} else {
-		table_arn(&arn, c->region, cluster_account(c), q->m.name);
-		buf_fmt(&arn, "/%s/%s", q->kind->name, q->id);
-	}
-	attr_put_s(&q->build, q->kind->arn, buf_view(&arn));
-	buf_fini(&arn);
-}
 
 /* The check is repeated in the edit, because of concurrent requests to this and other hosts. */
 static int put_if_new(struct archive *a, void *arg)
@@ -111,27 +83,27 @@ static int put_if_new(struct archive *a, void *arg)
 	struct agent_request *q = arg;
 	int code = check_is_new(q, a);
 
-	return code == 0 ? job_state_create(a, q->kind->name, q->id, &q->build) : code;
+	return code == 0 ? job_state_create(a, agent_kinds[q->kind].name, q->id, &q->build) : code;
 }
 
 static int create_record(struct agent_request *q)
 {
-	const struct job_notice export = { .kind = q->kind->name, .id = q->id, .table = q->m.name, .holds = true };
+	const struct job_notice export = {
+		.kind = agent_kinds[q->kind].name, .id = q->id, .table = q->m.name, .holds = true
+	};
 	struct item_build *b = &q->build;
 	int code;
 
 	job_state_id(q->id);
-	agent_copy_without(q, q->m.body, "TableName");
-	put_arn(q);
-	attr_put_s(b, "TableName", q->m.name);
-	if (q->queue == JOB_BULK)
+	records_copy_without(b, q->m.body, "TableName");
+	job_state_put_request(b, q->a, export.kind, q->id, q->m.name);
+	if (q->kind == JOB_BULK)
 		item_build_name(b, BYTES_LIT("By")), item_build_b(b, q->m.by);
-	attr_put_u64(b, "Started", clock_wall_us() / 1000);
 	item_build_close(b);
-	if (q->queue == JOB_EXPORT && (code = job_notice_begin(q->a, &export)) != 0)
+	if (q->kind == JOB_EXPORT && (code = job_notice_begin(q->a, &export)) != 0)
 		return code;
 	code = folder_commit(q->a, put_if_new, q);
-	if (q->queue == JOB_EXPORT && code != 0)
+	if (q->kind == JOB_EXPORT && code != 0)
 		job_notice_end(q->a, &export);
 	return code;
 }
@@ -153,107 +125,58 @@ static bool can_export(struct agent_request *q)
 	return code == 0 && !before;
 }
 
-/* Sets q->id only if the request gets a new record, which it leaves in q->build. */
-static void accept_request(struct agent_request *q)
-{
-	int code = check_is_new(q, q->a);
-
-	if (code == 0 && agent_has_room(q) && (q->queue != JOB_EXPORT || can_export(q)))
-		code = create_record(q);
-	if (code == DDB_EXIT_BUSY)
-		q->id[0] = '\0';
-	else if (code == DDB_EXIT_NEGATIVE)
-		agent_refuse(q, RESULT_NO_SUCH_TABLE, "Table not found", q->m.name);
-	else if (code != 0)
-		agent_fail(q, code);
-}
-
-static void start_transfer(struct agent_request *q)
-{
-	agent_answer_built(q);
-	agent_copy_without(q, buf_view(&q->body), "Status");
-	attr_put_str(&q->build, "Status", "IN_PROGRESS");
-	item_build_close(&q->build);
-	agent_answer_built(q);
-	agent_start(q->g, q->queue, q->id, q->m.name);
-	agent_finish(q);
-}
-
-static void delete_record(struct agent_request *q)
-{
-	job_state_purge(q->a, q->kind->name, q->id);
-}
-
-/* If it is unknown whether the table was created, the job will create it. */
-static void on_import_table_created(struct agent_request *q)
-{
-	if (q->result == RESULT_IN_USE || q->result == RESULT_LIMIT || q->result == RESULT_INVALID)
-		agent_defer(q, AGENT_REQUESTS, delete_record, agent_finish);
-	else
-		start_transfer(q);
-}
-
-/* Create an import's table at once, so that it is CREATING and its name is reserved while the import is queued. */
-static void on_accepted(struct agent_request *q)
+/*
+ * An import's table is created at once, so that it is CREATING and its name is reserved while the import is queued.  If
+ * it is unknown whether that has worked, the job will create it.  Returns false after rejecting the request.
+ */
+static bool create_import_table(struct agent_request *q)
 {
 	struct bytes definition = object_bytes(q->m.body, "Definition");
 	struct item_build table;
 
-	if (q->id[0] == '\0') {
-		agent_finish(q);
-	} else if (q->queue == JOB_IMPORT && item_check(definition)) {
-		item_build_init(&table);
-		restore_schema_for_import(&table, definition, q->id, q->m.by);
-		agent_create(q, item_build_view(&table), on_import_table_created);
-		item_build_fini(&table);
-	} else {
-		start_transfer(q);
+	if (!item_check(definition))
+		return true; /* the job records that failure */
+	item_build_init(&table);
+	restore_schema_for_import(&table, definition, q->id, q->m.by);
+	agent_create(q, item_build_view(&table));
+	item_build_fini(&table);
+	if (q->result != RESULT_IN_USE && q->result != RESULT_LIMIT && q->result != RESULT_INVALID)
+		return true;
+	job_state_purge(q->a, agent_kinds[JOB_IMPORT].name, q->id);
+	return false;
+}
+
+/* Leaves q->id empty if the response is the record of an earlier request. */
+static void accept_request(struct agent_request *q)
+{
+	int code = check_is_new(q, q->a);
+
+	if (code == 0 && !(agent_has_room(q) && (q->kind != JOB_EXPORT || can_export(q))))
+		return;
+	if (code == 0)
+		code = create_record(q);
+	if (code == DDB_EXIT_BUSY) {
+		q->id[0] = '\0';
+	} else if (code == DDB_EXIT_NEGATIVE) {
+		agent_refuse(q, RESULT_NO_SUCH_TABLE, "Table not found", q->m.name);
+	} else if (code != 0) {
+		agent_fail(q, code);
+	} else if (q->kind != JOB_IMPORT || create_import_table(q)) {
+		agent_answer_built(q);
+		records_copy_without(&q->build, buf_view(&q->body), "Status");
+		attr_put_str(&q->build, "Status", "IN_PROGRESS");
+		item_build_close(&q->build);
+		agent_answer_built(q);
 	}
 }
 
-/* --- describing and listing --------------------------------------------------------------------------------------- */
-
-/* Nobody will finish the job of a predecessor, so it counts only if it has ended. */
-static bool is_shown(struct bytes record, bool inherited)
+static void start_transfer(struct agent_request *q)
 {
-	return !inherited || attr_number(record, "Ended") > 0;
+	if (q->id[0] != '\0')
+		agent_start(q->g, q->kind, q->id, q->m.name);
 }
 
-static int get_record(struct agent_request *q, struct archive *of)
-{
-	int code = job_state_get(of, q->kind->name, q->id, &q->build);
-
-	return code == 0 && !is_shown(item_build_view(&q->build), predecessor_is_view(of)) ? DDB_EXIT_NEGATIVE : code;
-}
-
-/* A table that was recovered from a predecessor has a new TableId.  The record of a command has none. */
-static bool is_of_table(struct bytes wanted, struct bytes record, bool inherited)
-{
-	struct bytes id = object_bytes(record, "TableId"), wanted_id = object_bytes(wanted, "TableId");
-
-	return bytes_eq(object_bytes(record, "TableName"), object_bytes(wanted, "TableName")) &&
-	       (wanted_id.n == 0 || id.n == 0 || inherited || bytes_eq(id, wanted_id));
-}
-
-static bool select_record(struct agent_request *q, const struct records *all, size_t i)
-{
-	struct bytes record = all->v[i].item;
-	bool inherited = strcmp(all->v[i].folder, q->a->id) != 0;
-
-	if (object_bytes(q->m.body, "TableName").n > 0 && !is_of_table(q->m.body, record, inherited))
-		return false;
-	agent_copy_without(q, record, "");
-	item_build_close(&q->build);
-	return is_shown(record, inherited);
-}
-
-static void read_record(struct agent_request *q)
-{
-	struct archive of;
-
-	if (agent_find(q, namespace_strip(q->m.name), &of))
-		agent_answer_built(q);
-}
+/* --- cancelling --------------------------------------------------------------------------------------------------- */
 
 static void request_cancel(struct agent_request *q)
 {
@@ -277,62 +200,25 @@ static void hurry_job(struct agent_request *q)
 {
 	agent_answer_built(q);
 	agent_hurry_bulk(q->g, q->id, object_bytes(item_build_view(&q->build), "TableName"));
-	agent_finish(q);
 }
 
 /* --- dispatch ----------------------------------------------------------------------------------------------------- */
 
-static void handle(struct agent_request *q, const struct transfer_kind *k, enum admin_verb create, enum admin_verb list)
+void agent_transfer(struct agent_request *q)
 {
-	q->kind = &k->of;
-	if (q->verb == create) {
-		agent_reserve(q, k->queue);
-		agent_identify_table(q, q->m.name);
-		agent_defer(q, AGENT_REQUESTS, accept_request, on_accepted);
-	} else if (q->verb == list) {
+	struct bytes verb = q->m.verb; /* such as export-create */
+
+	q->kind = bytes_starts(verb, BYTES_LIT("export-"))   ? JOB_EXPORT
+	          : bytes_starts(verb, BYTES_LIT("import-")) ? JOB_IMPORT
+	                                                     : JOB_BULK;
+	if (bytes_ends(verb, BYTES_LIT("-create"))) {
+		agent_reserve(q, q->kind);
+		agent_defer(q, AGENT_REQUESTS, accept_request, start_transfer);
+	} else if (bytes_ends(verb, BYTES_LIT("-list"))) {
 		agent_list(q);
 	} else if (q->verb == ADMIN_bulk_cancel) {
 		agent_defer(q, AGENT_REQUESTS, request_cancel, hurry_job);
 	} else {
-		agent_defer(q, AGENT_REQUESTS, read_record, agent_finish);
+		agent_defer(q, AGENT_REQUESTS, agent_describe, NULL);
 	}
-}
-
-/* DynamoDB says twice that an export is not found. */
-void agent_export(struct agent_request *q)
-{
-	static const struct transfer_kind exports = {
-		{ "export", "ExportArn", RESULT_NO_EXPORT, "Export not found: Export not found", true, get_record,
-		  select_record },
-		JOB_EXPORT,
-		RESULT_EXPORT_CONFLICT,
-		"Export conflict: Duplicate request detected with conflicting parameters",
-	};
-
-	handle(q, &exports, ADMIN_export_create, ADMIN_export_list);
-}
-
-void agent_import(struct agent_request *q)
-{
-	static const struct transfer_kind imports = {
-		{ "import", "ImportArn", RESULT_NO_IMPORT, "Import not found", true, get_record, select_record },
-		JOB_IMPORT,
-		RESULT_IMPORT_CONFLICT,
-		"Import conflict: Duplicate request detected with conflicting parameters",
-	};
-
-	handle(q, &imports, ADMIN_import_create, ADMIN_import_list);
-}
-
-void agent_bulk(struct agent_request *q)
-{
-	static const struct transfer_kind bulk_puts = {
-		{ JOB_STATE_BULK, "BulkOperationArn", RESULT_NO_TABLE, "Bulk operation not found", true, get_record,
-		  select_record },
-		JOB_BULK,
-		RESULT_IMPORT_CONFLICT,
-		"The ClientToken was used in the last 8 hours for a bulk put with other parameters",
-	};
-
-	handle(q, &bulk_puts, ADMIN_bulk_create, ADMIN_bulk_list);
 }

@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "calls/rpc_admin.h"
 #include "calls/trouble.h"
 #include "data/attr.h"
@@ -20,9 +21,7 @@ static void put_failure(struct item_build *b, const char *failure)
 	struct buf text = { 0 };
 
 	escape_put(&text, bytes_str(failure[0] != '\0' ? failure : "the reason is unknown"), "");
-	while (text.n > ADMIN_JOB_FAILURE_MAX || !bytes_utf8(buf_view(&text)))
-		text.n--;
-	attr_put_s(b, "Failure", buf_view(&text));
+	attr_put_s(b, "Failure", text_cut(buf_view(&text), ADMIN_JOB_FAILURE_MAX));
 	buf_fini(&text);
 }
 
@@ -44,15 +43,14 @@ void job_notice_build(struct item_build *b, const struct job_notice *n)
 }
 
 /* count: the number in the answer is added to it; or NULL. */
-static enum result call(const struct archive *a, struct rpc_admin q, uint64_t *count)
+static enum result call(const struct archive *a, struct admin_request request, uint64_t patience_ms, uint64_t *count)
 {
+	const struct rpc_admin q = { request, patience_ms, .retry_unavailable = true };
 	struct buf answer = { 0 };
 	struct msg_job_count changed;
 	struct msg_admin_done m;
-	enum result r;
+	enum result r = rpc_admin_call(a->link, &a->cluster, &q, &answer, &m);
 
-	q.retry_unavailable = true;
-	r = rpc_admin_call(a->link, &a->cluster, &q, &answer, &m);
 	if (r == RESULT_OK && count != NULL && msg_get_job_count(m.body, &changed, MSG_VERSION))
 		*count += changed.jobs;
 	buf_fini(&answer);
@@ -63,14 +61,12 @@ static enum result send_notice(const struct archive *a,
                                struct admin_request (*verb)(struct bytes table, struct bytes job),
                                const struct job_notice *n)
 {
-	struct rpc_admin q = { .patience_ms = PATIENCE_MS };
 	struct item_build b;
 	enum result r;
 
 	item_build_init(&b);
 	job_notice_build(&b, n);
-	q.request = verb(n->table, item_build_view(&b));
-	r = call(a, q, NULL);
+	r = call(a, verb(n->table, item_build_view(&b)), PATIENCE_MS, NULL);
 	item_build_fini(&b);
 	return r;
 }
@@ -113,28 +109,27 @@ void job_notice_host(const struct archive *a, char host[JOB_NOTICE_HOST_BYTES])
 	snprintf(host, JOB_NOTICE_HOST_BYTES, "%016" PRIx64, trouble_source_hash(a->home));
 }
 
-void job_notice_build_claim(struct item_build *b, const struct archive *a, uint64_t renewed)
+enum result job_notice_send_claim(const struct archive *a, struct bytes table, uint64_t renewed, uint64_t patience_ms)
 {
 	char host[JOB_NOTICE_HOST_BYTES];
+	struct item_build b;
+	enum result r;
 
 	job_notice_host(a, host);
-	item_build_item(b);
-	attr_put_str(b, "Host", host);
-	attr_put_u64(b, "Table", renewed);
-	item_build_close(b);
+	item_build_init(&b);
+	item_build_item(&b);
+	attr_put_str(&b, "Host", host);
+	attr_put_u64(&b, "Table", renewed);
+	item_build_close(&b);
+	r = call(a, admin_job_claim(table, item_build_view(&b)), patience_ms, NULL);
+	item_build_fini(&b);
+	return r;
 }
 
 static int claim(const struct archive *a, struct bytes table, uint64_t renewed)
 {
-	struct rpc_admin q = { .patience_ms = RPC_ADMIN_PATIENCE_MS };
-	struct item_build b;
-	enum result r;
+	enum result r = job_notice_send_claim(a, table, renewed, RPC_ADMIN_PATIENCE_MS);
 
-	item_build_init(&b);
-	job_notice_build_claim(&b, a, renewed);
-	q.request = admin_job_claim(table, item_build_view(&b));
-	r = call(a, q, NULL);
-	item_build_fini(&b);
 	switch (r) {
 	case RESULT_CONFLICT:
 		return archive_error(a, DDB_EXIT_BUSY, "table %.*s: another host is filling it", BYTES_ARG(table));
@@ -160,19 +155,12 @@ int job_notice_renew(const struct archive *a, const struct table *t)
 	return claim(a, t->name, t->id);
 }
 
-static int change_jobs_of(const struct archive *a, struct admin_request request, uint64_t *n)
-{
-	const struct rpc_admin q = { .request = request, .patience_ms = PATIENCE_MS };
-
-	return exit_code_of(a, call(a, q, n));
-}
-
 int job_notice_abandon(const struct archive *a, const char *table, uint64_t *n)
 {
-	return change_jobs_of(a, admin_job_abandon(bytes_str(table)), n);
+	return exit_code_of(a, call(a, admin_job_abandon(bytes_str(table)), PATIENCE_MS, n));
 }
 
 int job_notice_acknowledge(const struct archive *a, const char *table, uint64_t *n)
 {
-	return change_jobs_of(a, admin_job_acknowledge(bytes_str(table)), n);
+	return exit_code_of(a, call(a, admin_job_acknowledge(bytes_str(table)), PATIENCE_MS, n));
 }

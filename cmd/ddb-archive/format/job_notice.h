@@ -8,6 +8,7 @@
 
 #include "data/table.h"
 #include "format/archive.h"
+#include "proto/result.h"
 
 struct job_notice {
 	const char *kind, *id;
@@ -29,9 +30,10 @@ void job_notice_error(const struct archive *a, const struct job_notice *n);
 
 #define JOB_NOTICE_HOST_BYTES 17
 void job_notice_host(const struct archive *a, char host[JOB_NOTICE_HOST_BYTES]); /* stands for this host and home */
-void job_notice_build_claim(struct item_build *b, const struct archive *a, uint64_t renewed);
 /* Make this host the one that fills the table, also before its creation.  DDB_EXIT_BUSY: another host does. */
 int job_notice_claim(const struct archive *a, struct bytes table);
+/* The same for a caller that judges the result itself, so nothing is logged.  renewed: the table's id, or 0. */
+enum result job_notice_send_claim(const struct archive *a, struct bytes table, uint64_t renewed, uint64_t patience_ms);
 /* Is it still this host?  Also DDB_EXIT_NEGATIVE: the table is gone; DDB_EXIT_INCOMPLETE: another one has opened it. */
 int job_notice_renew(const struct archive *a, const struct table *t);
 

@@ -5,8 +5,8 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "calls/locate.h"
 #include "calls/rpc_admin.h"
+#include "data/attr.h"
 #include "settings/copy/settings_level.h"
 
 bool control_plane_is_up(struct archive *a)
@@ -67,23 +67,25 @@ int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *n
 	return each_table(a, a->archives_all ? BYTES_LIT(ADMIN_FOLLOWS_ALL) : BYTES_NONE, each, arg);
 }
 
-enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id)
+enum control_plane_presence control_plane_find(struct archive *a, const char *name, uint64_t *id)
 {
-	enum control_plane_presence there = CONTROL_PLANE_UNKNOWN;
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
-	struct table t;
-	enum result r;
+	enum result r = control_plane_is_up(a)
+	                        ? rpc_admin_ask(a->link, &a->cluster, admin_describe(bytes_str(name)), &answer, &m)
+	                        : RESULT_UNAVAILABLE;
+	bool is_there = r == RESULT_OK && item_check(m.body);
 
-	if (!control_plane_is_up(a))
-		return CONTROL_PLANE_UNKNOWN;
-	r = rpc_admin_ask(a->link, &a->cluster, admin_describe(bytes_str(name)), &answer, &m);
-	if (r == RESULT_NO_TABLE) {
-		there = CONTROL_PLANE_GONE;
-	} else if (r == RESULT_OK && table_init(&t, m.body)) {
-		there = t.id == id || id == 0 ? CONTROL_PLANE_PRESENT : CONTROL_PLANE_GONE;
-		table_fini(&t);
-	}
+	if (is_there)
+		*id = attr_number(m.body, "Id");
 	buf_fini(&answer);
-	return there;
+	return is_there ? CONTROL_PLANE_PRESENT : r == RESULT_NO_TABLE ? CONTROL_PLANE_GONE : CONTROL_PLANE_UNKNOWN;
+}
+
+enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id)
+{
+	uint64_t found = id;
+	enum control_plane_presence there = control_plane_find(a, name, &found);
+
+	return id != 0 && found != id ? CONTROL_PLANE_GONE : there;
 }

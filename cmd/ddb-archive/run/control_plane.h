@@ -23,6 +23,8 @@ int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *n
 
 enum control_plane_presence { CONTROL_PLANE_UNKNOWN, CONTROL_PLANE_PRESENT, CONTROL_PLANE_GONE };
 
+/* Does a table of this name exist?  If so, this sets *id. */
+enum control_plane_presence control_plane_find(struct archive *a, const char *name, uint64_t *id);
 /* Does the table with this name and id exist?  If id is 0, any table of that name counts. */
 enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id);
 

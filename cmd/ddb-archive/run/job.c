@@ -247,7 +247,7 @@ static void start_due(struct jobs *j)
 	}
 }
 
-static void add_job(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args, bool timed)
+void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args)
 {
 	struct job *job;
 
@@ -257,7 +257,7 @@ static void add_job(struct jobs *j, enum job_queue queue, struct bytes table, co
 	*job = (struct job){ .all = j,
 		             .queue = queue,
 		             .table = bytes_copy(table),
-		             .needs_time = timed,
+		             .needs_time = queue == JOB_BACKUP || queue == JOB_EXPORT,
 		             .state = WAITING,
 		             .wanted = true };
 	for (size_t i = 0; i < JOB_ARGS_MAX && args[i] != NULL; i++)
@@ -266,16 +266,6 @@ static void add_job(struct jobs *j, enum job_queue queue, struct bytes table, co
 	job->again.data = job;
 	TAILQ_INSERT_TAIL(&j->list, job, next);
 	start_due(j);
-}
-
-void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args)
-{
-	add_job(j, queue, table, args, false);
-}
-
-void job_enqueue_timed(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args)
-{
-	add_job(j, queue, table, args, true);
 }
 
 void job_start(struct jobs *j, const char *const *args)

@@ -51,13 +51,12 @@ void job_list_free(struct jobs *j); /* after the loop has closed its handles */
 
 /* Start a job outside the queues, unless it exists.  args: the sub-command and its operands, ending with NULL. */
 void job_start(struct jobs *j, const char *const *args);
-/* The same, at the end of a queue.  table: the name of the table that the job works on. */
-void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args);
 /*
- * The same for a job whose result is as of its request.  If it has to wait, it first runs out of turn with
+ * The same, at the end of a queue.  table: the name of the table that the job works on.
+ * A user's backup and an export are as of their request.  If such a job has to wait, it first runs out of turn with
  * "--fix-time", as soon as no other job of its queue does so for this table.
  */
-void job_enqueue_timed(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args);
+void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args);
 /* If the job waits, run it now, however many others of its queue are running. */
 void job_hurry(struct jobs *j, const char *const *args);
 /* Stop the job, if it exists. */

@@ -92,7 +92,7 @@ TEST(a_job_that_must_wait_fixes_its_time_first_and_ends_if_that_fails)
 
 	begin(&f, 1, 1);
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		job_enqueue_timed(f.jobs, JOB_BACKUP, BYTES_LIT("tab"), (const char *const[]){ f.path, names[i], NULL });
+		job_enqueue(f.jobs, JOB_BACKUP, BYTES_LIT("tab"), (const char *const[]){ f.path, names[i], NULL });
 	said = run(&f);
 	CHECK_STR(said, "@a @gone @last slow +a -a +last -last ");
 	end(&f);
@@ -121,8 +121,8 @@ TEST(a_job_that_keeps_dying_lets_others_pass_and_is_given_up)
 	const char *said;
 
 	begin(&f, 1, 1);
-	enqueue(&f, JOB_EXPORT, "die");
-	enqueue(&f, JOB_EXPORT, "a");
+	enqueue(&f, JOB_IMPORT, "die");
+	enqueue(&f, JOB_IMPORT, "a");
 	said = run(&f);
 	CHECK_STR(said, "die +a -a die die die die [ddb-archive has given up after 5 attempts (Killed); see log/archive.log in the home] ");
 	end(&f);
