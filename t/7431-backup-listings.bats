@@ -207,6 +207,20 @@ burst() { # OPERATION
 	assert_equal "$(ddb export --list --json | wc -l)" 25
 }
 
+# bats test_tags=long
+@test "cost: requests go before the commits of many jobs" {
+	local i
+	begin_in_quiet_bucket
+	for i in {1..24}; do
+		ddb create "tab$i" --key id
+	done
+	bucket_set delay 300
+	seq -f '{"TableName":"tab%g","BackupName":"early"}' 24 | burst CreateBackup >/dev/null
+	for i in {1..8}; do
+		post_once CreateBackup '{"TableName":"tab","BackupName":"late"}' --fail-with-body
+	done
+}
+
 backup_at() { # CLOCK OFFSET NAME
 	clock_set "$1" "$2"
 	ddb put tab "{\"id\":\"1\",\"v\":\"$3\"}"

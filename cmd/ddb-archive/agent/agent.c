@@ -284,6 +284,7 @@ static int open_and_serve(struct agent *g, const struct archive_options *wanted)
 	o.home = g->d.home;
 	o.retry_ms = REPO_RETRY_MS;
 	code = timeline_open(&g->a, &o);
+	g->a.is_urgent = true;
 	daemon_limit_log(&g->d); /* archive_open has set the level of a command */
 	if (code == 0)
 		code = serve(g, &o);

@@ -31,7 +31,9 @@
 #define ATTEMPTS_MAX 100 /* each is wasted only if another writer has made progress */
 #define RECENT_MS 1000   /* a manifest that was listed so recently is probably still the newest */
 #define TURN_MS 10000    /* a process that holds the lock for longer may hang */
-#define JITTER_MS 20     /* for each lost attempt */
+#define URGENT_MS 3000   /* the same while a client waits */
+#define QUEUE_MS 20000
+#define JITTER_MS 20 /* for each lost attempt */
 
 struct folder_edit {
 	int (*edit)(struct archive *a, void *arg);
@@ -355,14 +357,30 @@ static enum repo_result commit_edits(struct committing *c)
 /* --- turns -------------------------------------------------------------------------------------------------------- */
 
 /* Returns a descriptor to close, or -1.  If the process had to wait, its manifest is probably outdated. */
-static int take_turn(struct archive *a, struct folder *f)
+static int await_lock(struct archive *a, struct folder *f, const char *kind, struct wait w)
 {
-	int fd = a->home != NULL ? archive_lock_file(a, "commit", a->id) : -1;
-	struct wait w = wait_begin(TURN_MS, WAIT_LOCAL);
+	int fd = a->home != NULL ? archive_lock_file(a, kind, a->id) : -1;
 
 	while (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK && wait_more(&w))
 		f->listed_ms = clock_ms() - RECENT_MS;
 	return fd;
+}
+
+/*
+ * Dozens of jobs may want a turn, while a client waits for the agent's commit.  So the jobs first queue at a second lock,
+ * which admits one of them at a time.  The agent skips that queue, and polls more often than its only rival.
+ */
+static int take_turn(struct archive *a, struct folder *f)
+{
+	int queue, turn;
+
+	if (a->is_urgent)
+		return await_lock(a, f, "commit", wait_begin(URGENT_MS, WAIT_EVERY(1)));
+	queue = await_lock(a, f, "commit-queue", wait_begin(QUEUE_MS, WAIT_LOCAL));
+	turn = await_lock(a, f, "commit", wait_begin(TURN_MS, WAIT_LOCAL));
+	if (queue >= 0)
+		close(queue);
+	return turn;
 }
 
 /* Called with f->lock, which is released meanwhile. */

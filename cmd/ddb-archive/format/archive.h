@@ -72,6 +72,7 @@ struct archive {
 	struct folder_state *edit;          /* private: the manifest that an edit changes through this view */
 	struct guard *guard;                /* timeline/guard.h */
 	bool verbose;
+	bool is_urgent; /* clients wait for its commits, so they go before those of other processes */
 	struct archive_bounds *bounds;
 	struct archive_shared *shared; /* private; common to all views and threads */
 };
