@@ -132,3 +132,25 @@ first_life() {
 	ddb-archive recover
 	assert_equal "$(contents)" 'kept=1,2 prices=new private=1 young=1'
 }
+
+@test "recover: a time just after a drop does not bring the table back, however long its final backup took" {
+	local lock
+	new_cluster a
+	fill kept 1 on
+	fill private 1
+	fill quick 1 on
+	fill slow 1 on
+	exec {lock}>"$DDB_HOME/run/push-slow.lock"
+	flock "$lock"
+	ddb drop slow --yes --no-wait
+	flock -u "$lock"
+	wait_for refute has_output -x slow ddb tables
+	ddb drop quick --yes
+	ddb drop private --yes
+	take_time
+	ddb put kept '{"id":"2"}'
+	ddb down
+	new_cluster b
+	ddb-archive recover --to-time "$TIME"
+	assert_equal "$(contents)" kept=1
+}

@@ -179,6 +179,7 @@ void agent_backup(struct agent_request *q); /* verbs backup-* */
 int agent_is_before_recovery(struct agent_request *q, uint64_t time, bool *is);
 void agent_window(struct agent_request *q);
 void agent_restore(struct agent_request *q);
+void agent_table_deleted(struct agent_request *q);
 
 /* --- agent_transfer.c */
 void agent_transfer(struct agent_request *q); /* verbs export-*, import-* and bulk-* */

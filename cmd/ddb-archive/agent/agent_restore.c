@@ -8,6 +8,7 @@
 #include "data/attr.h"
 #include "data/namespace.h"
 #include "folder/folder.h"
+#include "folder/rows.h"
 #include "folder/tables.h"
 #include "format/backup.h"
 #include "format/findings.h"
@@ -15,6 +16,7 @@
 #include "format/predecessor.h"
 #include "pitr/history.h"
 #include "pitr/pitr.h"
+#include "push/census.h"
 #include "restore/restore_schema.h"
 #include "run/control_plane.h"
 #include "timeline/timeline.h"
@@ -152,6 +154,23 @@ void agent_window(struct agent_request *q)
 	if (bytes_is(object_bytes(q->m.body, "First"), "push"))
 		start_push(q->g, q->m.name);
 	agent_defer(q, AGENT_REQUESTS, read_window, NULL);
+}
+
+/* The table may still be DELETING, or have no row.  Then the census finds the drop later. */
+static void record_drop(struct agent_request *q)
+{
+	struct census_table t = { attr_number(q->m.body, "Table"), attr_number(q->m.body, "Time") };
+	char *name = mem_fmt("%.*s", BYTES_ARG(q->m.name));
+
+	if (rows_get(q->a, NULL, COVERAGE_KEY, t.id) == 0 &&
+	    control_plane_table(q->a, name, t.id) == CONTROL_PLANE_GONE)
+		folder_commit(q->a, census_enter, &(struct census){ &t, 1 });
+	free(name);
+}
+
+void agent_table_deleted(struct agent_request *q)
+{
+	agent_defer(q, AGENT_REQUESTS, record_drop, NULL);
 }
 
 /* --- restores ----------------------------------------------------------------------------------------------------- */

@@ -38,12 +38,41 @@ static void free_removal(void *own)
 	free(r);
 }
 
+static void on_agent_told(void *arg, enum result result, const struct msg_admin_done *m)
+{
+	(void)arg, (void)result, (void)m;
+}
+
+/* The agent would find out the same by polling, only later, so its response does not matter. */
+static void tell_agent(struct api_req *q, struct admin_request request)
+{
+	const struct rpc_admin_async call = { q->r->archive, request, .deadline_ms = q->deadline_ms };
+
+	rpc_admin_send(&call, on_agent_told, NULL);
+}
+
+/* A recovery to any time after the response must not bring the table back. */
+static void tell_deletion(struct api_req *q, struct bytes name, struct bytes description)
+{
+	struct item_build *b = &q->item;
+
+	item_build_reset(b);
+	item_build_item(b);
+	attr_put_u64(b, "Table", attr_number(description, "Id"));
+	attr_put_u64(b, "Time", clock_wall_us());
+	item_build_close(b);
+	tell_agent(q, admin_table_deleted(name, item_build_view(b)));
+}
+
 static void answer_deleted(struct api_req *q, struct bytes description)
 {
 	struct namespace_name room;
+	struct bytes name = namespace_qualify(&room, q->ns, q->m[API_TABLE_NAME].s);
 	struct json_write *w;
 
-	route_forget(q->r, namespace_qualify(&room, q->ns, q->m[API_TABLE_NAME].s));
+	route_forget(q->r, name);
+	if (q->r->peers->level >= FORMAT_LEVEL_MANIFEST && !q->r->no_archive)
+		tell_deletion(q, name, description);
 	if (q->on_outcome != NULL) {
 		api_inner_end(q, &(struct api_outcome){ .result = RESULT_OK });
 		return;
@@ -80,19 +109,6 @@ static void poll_removal(void *arg)
 	api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), on_removal_polled);
 }
 
-static void on_agent_woken(void *arg, enum result result, const struct msg_admin_done *m)
-{
-	(void)arg, (void)result, (void)m;
-}
-
-/* The agent would find the work at its next poll, too, so its response does not matter. */
-static void wake_agent(struct api_req *q)
-{
-	const struct rpc_admin_async call = { q->r->archive, admin_backup_wake(), .deadline_ms = q->deadline_ms };
-
-	rpc_admin_send(&call, on_agent_woken, NULL);
-}
-
 static void on_deleted(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct removal *r = q->own;
@@ -104,7 +120,7 @@ static void on_deleted(struct api_req *q, enum result result, const struct msg_a
 		return;
 	}
 	buf_set(&r->response, m->body);
-	wake_agent(q);
+	tell_agent(q, admin_backup_wake());
 	poll_removal(q);
 }
 
