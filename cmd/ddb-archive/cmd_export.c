@@ -2,9 +2,7 @@
 
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/out.h"
-#include "base/timestamp.h"
 #include "cmd.h"
 #include "data/attr.h"
 #include "export/export.h"
@@ -20,50 +18,35 @@ static const char *const views[] = { "NEW_AND_OLD_IMAGES", "NEW_IMAGE", NULL };
 
 struct asked {
 	bool inexact;
-	const char *table, *time, *from, *bucket, *prefix;
+	const char *table, *to_text, *from_text, *bucket, *prefix;
+	uint64_t to, from;
 	int format, view;
 };
-
-static bool put_time(struct item_build *b, const char *name, const char *text, uint64_t now)
-{
-	uint64_t time;
-
-	if (text == NULL)
-		return true;
-	if (!timestamp_parse(text, now, &time)) {
-		log_err("%s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", text);
-		return false;
-	}
-	attr_put_u64(b, name, time);
-	return true;
-}
 
 /* Create the same record that the agent creates for a client of the API. */
 static int create_record(struct archive *a, const struct asked *q, const char *id)
 {
 	const struct job_notice job = { .kind = EXPORT_KIND, .id = id, .table = bytes_str(q->table), .holds = true };
-	uint64_t now = clock_wall_us();
 	struct item_build b;
-	int code = 0;
+	int code;
 
 	item_build_init(&b);
 	item_build_item(&b);
 	job_state_put_request(&b, a, EXPORT_KIND, id, job.table);
-	object_put_str(&b, "Type", q->from != NULL ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
+	object_put_str(&b, "Type", q->from_text != NULL ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
 	object_put_str(&b, "Format", formats[q->format]);
 	object_put_str(&b, "Bucket", q->bucket);
 	object_put_str(&b, "Prefix", q->prefix);
-	if (q->from != NULL)
+	if (q->from_text != NULL) {
 		object_put_str(&b, "View", views[q->view]);
+		attr_put_u64(&b, "From", q->from);
+	}
+	if (q->to_text != NULL)
+		attr_put_u64(&b, q->from_text != NULL ? "To" : "Time", q->to);
 	if (q->inexact)
 		attr_put_u64(&b, "Inexact", 1);
-	if (!put_time(&b, "From", q->from, now) || !put_time(&b, q->from != NULL ? "To" : "Time", q->time, now))
-		code = DDB_EXIT_USAGE;
 	item_build_close(&b);
-	if (code == 0 && control_plane_table(a, q->table, 0) == CONTROL_PLANE_PRESENT)
-		code = job_state_begin(a, &job, &b);
-	else if (code == 0)
-		code = job_state_create(a, EXPORT_KIND, id, &b);
+	code = control_plane_table(a, q->table, 0) == CONTROL_PLANE_PRESENT ? job_state_begin(a, &job, &b) : job_state_create(a, EXPORT_KIND, id, &b);
 	item_build_fini(&b);
 	return code;
 }
@@ -129,8 +112,8 @@ int cmd_export(int argc, char **argv)
 		OPT_STR(0, "bucket", "NAME", "destination: a bucket at the archive's endpoint, or HOME/buckets/NAME",
 		        &q.bucket),
 		OPT_STR(0, "prefix", "PREFIX", "prefix of the files' names", &q.prefix),
-		OPT_STR(0, "to-time", "TIME", "export the table as of TIME, such as \"10 minutes ago\" (now)", &q.time),
-		OPT_STR(0, "incremental-from", "TIME", "export only the changes since TIME", &q.from),
+		OPT_STR(0, "to-time", "TIME", "export the table as of TIME, such as \"10 minutes ago\" (now)", &q.to_text),
+		OPT_STR(0, "incremental-from", "TIME", "export only the changes since TIME", &q.from_text),
 		HISTORY_INEXACT_OPT(&q.inexact),
 		OPT_CHOICE(0, "view", "VIEW", "for changes: NEW_AND_OLD_IMAGES or NEW_IMAGE", &q.view, views),
 		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON or ION", &q.format, formats),
@@ -156,6 +139,8 @@ int cmd_export(int argc, char **argv)
 	if (q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix)))
 		opt_fail(&usage, "--prefix must be UTF-8");
 	q.table = argv[i];
+	q.from = q.from_text != NULL ? cmd_time(&usage, "--incremental-from", q.from_text, clock_wall_us()) : 0;
+	q.to = q.to_text != NULL ? cmd_time(&usage, "--to-time", q.to_text, clock_wall_us()) : 0;
 	code = timeline_enter(&a, &o);
 	if (code == 0 && i < argc && q.bucket != NULL && !job_state_exists(&a, EXPORT_KIND, id))
 		code = create_record(&a, &q, id);

@@ -52,6 +52,9 @@ size_t text_count_digits(struct bytes v);                    /* at its beginning
 struct bytes text_cut(struct bytes v, size_t max);           /* its first whole characters that fit into max bytes */
 bool text_to_string(struct bytes v, char *out, size_t size); /* false: v is empty, has a NUL, or does not fit */
 
+#define TEXT_CHAR_BYTES_MAX 4
+size_t text_put_char(uint8_t *out, uint32_t c); /* writes a code point as UTF-8, and returns its length */
+
 /*
  * Removes a byte order mark.  If it says UTF-16, as in what PowerShell writes, the text becomes UTF-8.  Text that is
  * not what its mark says stays as it is.  Memory that is given up is wiped, so the text may be a secret.

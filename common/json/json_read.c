@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "json/json.h"
 #include "json/json_scan.h"
 
@@ -78,30 +79,6 @@ static int hex4(const uint8_t *p, const uint8_t *end)
 	return v[0] << 8 | v[1];
 }
 
-static size_t put_utf8(uint8_t *out, unsigned c)
-{
-	if (c < 0x80) {
-		out[0] = (uint8_t)c;
-		return 1;
-	}
-	if (c < 0x800) {
-		out[0] = (uint8_t)(0xc0 | c >> 6);
-		out[1] = (uint8_t)(0x80 | (c & 0x3f));
-		return 2;
-	}
-	if (c < 0x10000) {
-		out[0] = (uint8_t)(0xe0 | c >> 12);
-		out[1] = (uint8_t)(0x80 | (c >> 6 & 0x3f));
-		out[2] = (uint8_t)(0x80 | (c & 0x3f));
-		return 3;
-	}
-	out[0] = (uint8_t)(0xf0 | c >> 18);
-	out[1] = (uint8_t)(0x80 | (c >> 12 & 0x3f));
-	out[2] = (uint8_t)(0x80 | (c >> 6 & 0x3f));
-	out[3] = (uint8_t)(0x80 | (c & 0x3f));
-	return 4;
-}
-
 /* A \u escape whose digits start at p; moves p behind it, and behind the other half of a pair.  False if malformed. */
 static bool unescape_u(const uint8_t **p, const uint8_t *end, uint8_t *out, size_t *n)
 {
@@ -119,7 +96,7 @@ static bool unescape_u(const uint8_t **p, const uint8_t *end, uint8_t *out, size
 		*p += 6;
 		c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
 	}
-	*n += put_utf8(out + *n, (unsigned)c);
+	*n += text_put_char(out + *n, (unsigned)c);
 	return true;
 }
 

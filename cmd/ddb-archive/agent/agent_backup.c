@@ -1,9 +1,7 @@
 /* agent_backup: requests about backups. */
-#include <stdlib.h>
 
 #include "agent/agent_impl.h"
 #include "base/exit.h"
-#include "base/mem.h"
 #include "data/namespace.h"
 #include "folder/folder.h"
 #include "format/backup.h"
@@ -28,7 +26,7 @@ static void create_backup(struct agent_request *q)
 	if (code == 0)
 		agent_answer_built(q);
 	else if (code == DDB_EXIT_NEGATIVE)
-		agent_refuse(q, wanted.system ? RESULT_NO_TABLE : RESULT_NO_SUCH_TABLE, "Table not found", q->m.name);
+		agent_refuse(q, wanted.system ? RESULT_NO_TABLE : RESULT_NO_SUCH_TABLE, "Table not found: %.*s", BYTES_ARG(q->m.name));
 	else
 		agent_fail(q, code);
 }
@@ -51,21 +49,14 @@ static void delete_backup(struct agent_request *q)
 	if (code == 0)
 		code = may_erase ? backup_delete(q->a, q->id) : backup_hide(q->a, of.id, q->id);
 	if (code != 0 && folder_is_full(q->a)) {
-		char *text = mem_fmt(
-			"The archive's repository is full, so the deletion cannot be recorded. On a host of the "
-			"cluster, run: ddb-archive prune --delete-backup %s",
-			q->id);
-
-		agent_answer(q, RESULT_NO_BACKUPS, bytes_str(text));
-		free(text);
-		return;
-	}
-	if (code != 0) {
+		agent_refuse(q, RESULT_NO_BACKUPS, "The archive's repository is full, so the deletion cannot be recorded. On a host of the "
+			"cluster, run: ddb-archive prune --delete-backup %s", q->id);
+	} else if (code != 0) {
 		agent_fail(q, code);
-		return;
+	} else {
+		job_notice_end(q->a, &(struct job_notice){ .kind = BACKUP_KIND, .id = q->id });
+		agent_answer_built(q);
 	}
-	job_notice_end(q->a, &(struct job_notice){ .kind = BACKUP_KIND, .id = q->id });
-	agent_answer_built(q);
 }
 
 static void cancel_job(struct agent_request *q)

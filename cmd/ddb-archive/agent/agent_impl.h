@@ -124,7 +124,7 @@ void agent_finish(struct agent_request *q); /* send the answer, and free q */
 
 /* These only set the answer. */
 void agent_answer(struct agent_request *q, enum result r, struct bytes text);
-void agent_refuse(struct agent_request *q, enum result r, const char *what, struct bytes name); /* "WHAT: NAME" */
+void agent_refuse(struct agent_request *q, enum result r, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 void agent_answer_built(struct agent_request *q); /* with the item in q->build */
 /* code: an exit code, already logged */
 void agent_fail(struct agent_request *q, int code);
@@ -175,8 +175,7 @@ void agent_keys_print_metrics(void *agent, struct buf *out, struct process_state
 void agent_backup(struct agent_request *q); /* verbs backup-* */
 
 /* --- agent_restore.c */
-/* Does this time of the table lie in the archive of a predecessor?  Returns 0, or an exit code after logging why. */
-int agent_is_before_recovery(struct agent_request *q, uint64_t time, bool *is);
+bool agent_can_export(struct agent_request *q); /* on a thread; if not, it rejects the request */
 void agent_window(struct agent_request *q);
 void agent_restore(struct agent_request *q);
 void agent_table_deleted(struct agent_request *q);

@@ -3,7 +3,6 @@
  * order after a restart.
  * The limits are DynamoDB's quotas.  It has none for backups, so they get that of concurrent operations on tables.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -51,16 +50,11 @@ void agent_reserve(struct agent_request *q, enum job_queue queue)
 
 bool agent_has_room(struct agent_request *q)
 {
-	char text[160];
-
-	if (q->has_room)
-		return true;
-	snprintf(text, sizeof text,
+	if (!q->has_room)
+		agent_refuse(q, RESULT_LIMIT,
 	         "Subscriber limit exceeded: Only %zu %s can be in progress at once. Please retry when one of them has "
-	         "ended",
-	         agent_kinds[q->queue].most, agent_kinds[q->queue].plural);
-	agent_answer(q, RESULT_LIMIT, bytes_str(text));
-	return false;
+	         "ended", agent_kinds[q->queue].most, agent_kinds[q->queue].plural);
+	return q->has_room;
 }
 
 /* --- records ------------------------------------------------------------------------------------------------------ */

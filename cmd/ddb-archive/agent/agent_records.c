@@ -91,7 +91,7 @@ bool agent_find(struct agent_request *q, struct bytes arn, struct archive *of)
 	    agent_may_see(q->m.name, item_build_view(&q->build)))
 		return true;
 	if (code == 0 || code == DDB_EXIT_NEGATIVE)
-		agent_refuse(q, k->none, k->not_found, arn);
+		agent_refuse(q, k->none, "%s: %.*s", k->not_found, BYTES_ARG(arn));
 	else
 		agent_fail(q, code);
 	return false;

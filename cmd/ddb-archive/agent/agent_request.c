@@ -19,10 +19,14 @@ void agent_answer(struct agent_request *q, enum result r, struct bytes text)
 	buf_clear(&q->body);
 }
 
-void agent_refuse(struct agent_request *q, enum result r, const char *what, struct bytes name)
+void agent_refuse(struct agent_request *q, enum result r, const char *fmt, ...)
 {
-	char *text = mem_fmt("%s: %.*s", what, BYTES_ARG(name));
+	va_list ap;
+	char *text;
 
+	va_start(ap, fmt);
+	text = mem_vfmt(fmt, ap);
+	va_end(ap);
 	agent_answer(q, r, bytes_str(text));
 	free(text);
 }
@@ -37,17 +41,14 @@ void agent_answer_built(struct agent_request *q)
 void agent_fail_for(struct agent_request *q, int code, const char *why)
 {
 	bool away = code == DDB_EXIT_UNAVAILABLE;
-	char *text =
-		mem_fmt("The archive cannot be used: %s. %s; run ddb-archive probe for details", why,
+
+	agent_refuse(q, away ? RESULT_UNAVAILABLE : RESULT_NO_BACKUPS, "The archive cannot be used: %s. %s; run ddb-archive probe for details", why,
 	                away ? "Its server does not answer"
 	                : code == DDB_EXIT_REFUSED
 	                        ? "Give ddb-archive permission to write there, and all keys of the archive "
 	                          "(ddb-archive key --add)"
 	                        : "Give ddb-archive permission and space to write there, or name another archive in "
 	                          "the cluster file");
-
-	agent_answer(q, away ? RESULT_UNAVAILABLE : RESULT_NO_BACKUPS, bytes_str(text));
-	free(text);
 }
 
 void agent_fail(struct agent_request *q, int code)

@@ -79,19 +79,19 @@ static int try_writing(struct archive *a)
 	return r == REPO_OK ? 0 : archive_failed(a, "probe", r);
 }
 
-int agent_is_before_recovery(struct agent_request *q, uint64_t time, bool *is)
+/* An export reads only this cluster's archive. */
+bool agent_can_export(struct agent_request *q)
 {
-	struct predecessor *older;
+	uint64_t from = attr_number(q->m.body, "From"), time = from > 0 ? from : attr_number(q->m.body, "Time"), table;
 	struct archive of = *q->a;
-	uint64_t table;
-	size_t n;
-	int code = predecessor_list(q->a, &older, &n);
+	int code = time > 0 ? find_in_history(q, q->m.name, time, &of, &table) : 0;
 
-	if (code == 0 && n > 0)
-		code = find_in_history(q, q->m.name, time, &of, &table);
-	free(older);
-	*is = predecessor_is_view(&of);
-	return is_unanswered(code) ? code : 0;
+	if (is_unanswered(code))
+		agent_fail(q, code);
+	else if (predecessor_is_view(&of))
+		agent_refuse(q, RESULT_EXPORT_TIME, "That time is from before the table was recovered into this cluster. Restore the "
+				     "table to that time, and export the new table");
+	return q->result == RESULT_OK;
 }
 
 /* The last period is the window.  Until a recovered table has one of its own, that is an inherited one. */
@@ -224,11 +224,11 @@ static bool find_source(struct agent_request *q, struct archive *of, struct pitr
 		is = item_build_view(&q->build);
 		*time = attr_number(is, "Time");
 		if (backup_why_lost(is).n > 0) {
-			agent_refuse(q, RESULT_NO_BACKUP, "The backup cannot be restored", backup_why_lost(is));
+			agent_refuse(q, RESULT_NO_BACKUP, "The backup cannot be restored: %.*s", BYTES_ARG(backup_why_lost(is)));
 			return false;
 		}
 		if (*time == 0) {
-			agent_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being created", backup);
+			agent_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being created: %.*s", BYTES_ARG(backup));
 			return false;
 		}
 		code = pitr_table(of, attr_number(is, "Table"), p);

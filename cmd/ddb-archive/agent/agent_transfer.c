@@ -10,6 +10,7 @@
 #include "data/attr.h"
 #include "data/namespace.h"
 #include "folder/folder.h"
+#include "folder/rows.h"
 #include "format/object.h"
 #include "restore/restore_schema.h"
 
@@ -69,8 +70,8 @@ static int check_is_new(struct agent_request *q, struct archive *a)
 	else if (same != NULL)
 		buf_set(&q->body, same->item);
 	else if (rival != NULL)
-		agent_refuse(q, RESULT_IN_USE, "The table has a bulk put in progress. Wait for its end, or cancel it",
-		             object_bytes(rival->item, job_state_arn_name(k->name)));
+		agent_refuse(q, RESULT_IN_USE, "The table has a bulk put in progress. Wait for its end, or cancel it: %.*s",
+		             BYTES_ARG(object_bytes(rival->item, job_state_arn_name(k->name))));
 	records_fini(&all);
 	return code == 0 && (same != NULL || rival != NULL) ? DDB_EXIT_BUSY : code;
 }
@@ -108,23 +109,6 @@ static int create_record(struct agent_request *q)
 	return code;
 }
 
-/* An export reads only this cluster's archive.  If the time is not in that, this refuses the request. */
-static bool can_export(struct agent_request *q)
-{
-	uint64_t from = attr_number(q->m.body, "From"), time = from > 0 ? from : attr_number(q->m.body, "Time");
-	bool before = false;
-	int code = time > 0 ? agent_is_before_recovery(q, time, &before) : 0;
-
-	if (code != 0)
-		agent_fail(q, code);
-	else if (before)
-		agent_answer(q, RESULT_EXPORT_TIME,
-		             BYTES_LIT(
-				     "That time is from before the table was recovered into this cluster. Restore the "
-				     "table to that time, and export the new table"));
-	return code == 0 && !before;
-}
-
 /*
  * An import's table is created at once, so that it is CREATING and its name is reserved while the import is queued.  If
  * it is unknown whether that has worked, the job will create it.  Returns false after rejecting the request.
@@ -151,14 +135,14 @@ static void accept_request(struct agent_request *q)
 {
 	int code = check_is_new(q, q->a);
 
-	if (code == 0 && !(agent_has_room(q) && (q->kind != JOB_EXPORT || can_export(q))))
+	if (code == 0 && !(agent_has_room(q) && (q->kind != JOB_EXPORT || agent_can_export(q))))
 		return;
 	if (code == 0)
 		code = create_record(q);
 	if (code == DDB_EXIT_BUSY) {
 		q->id[0] = '\0';
 	} else if (code == DDB_EXIT_NEGATIVE) {
-		agent_refuse(q, RESULT_NO_SUCH_TABLE, "Table not found", q->m.name);
+		agent_refuse(q, RESULT_NO_SUCH_TABLE, "Table not found: %.*s", BYTES_ARG(q->m.name));
 	} else if (code != 0) {
 		agent_fail(q, code);
 	} else if (q->kind != JOB_IMPORT || create_import_table(q)) {
@@ -186,11 +170,10 @@ static void request_cancel(struct agent_request *q)
 	if (!agent_find(q, namespace_strip(q->m.name), &of))
 		return;
 	if (attr_number(item_build_view(&q->build), "Ended") > 0) {
-		agent_refuse(q, RESULT_INVALID, "The bulk operation has ended, and cannot be cancelled",
-		             namespace_strip(q->m.name));
+		agent_refuse(q, RESULT_INVALID, "The bulk operation has ended, and cannot be cancelled: %.*s", BYTES_ARG(namespace_strip(q->m.name)));
 		return;
 	}
-	code = job_state_cancel(q->a, JOB_STATE_BULK, q->id);
+	code = rows_put_head(q->a, ITEM_EMPTY, JOB_STATE_BULK "/%s/" RECORDS_CANCEL, q->id);
 	if (code != 0)
 		agent_fail(q, code);
 }

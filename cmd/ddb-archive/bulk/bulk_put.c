@@ -16,6 +16,7 @@
 #include "bulk/bulk_usage.h"
 #include "calls/rpc_admin.h"
 #include "data/attr.h"
+#include "folder/rows.h"
 #include "format/object.h"
 #include "import/import.h"
 #include "import/import_file.h"
@@ -148,7 +149,7 @@ static int take_step(struct bulk_put *m)
 
 static int check_cancelled(struct bulk_put *m)
 {
-	if (timeline_refresh(m->r->a) != 0 || !job_state_is_cancelled(m->r->a, JOB_STATE_BULK, m->r->id))
+	if (timeline_refresh(m->r->a) != 0 || rows_get(m->r->a, NULL, "%s/" RECORDS_CANCEL, m->r->dir) != 0)
 		return 0;
 	return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "RequestCancelled",
 	                      "the bulk put was cancelled; the items that it has written stay");

@@ -111,16 +111,6 @@ bool job_state_exists(struct archive *a, const char *kind, const char *id)
 	return rows_get(a, NULL, "%s/%s/" RECORDS_ASKED, kind, id) == 0;
 }
 
-int job_state_cancel(struct archive *a, const char *kind, const char *id)
-{
-	return rows_put_head(a, ITEM_EMPTY, "%s/%s/" RECORDS_CANCEL, kind, id);
-}
-
-bool job_state_is_cancelled(struct archive *a, const char *kind, const char *id)
-{
-	return rows_get(a, NULL, "%s/%s/" RECORDS_CANCEL, kind, id) == 0;
-}
-
 int job_state_get(struct archive *a, const char *kind, const char *id, struct item_build *out)
 {
 	struct records found = { .n = 0 };

@@ -33,10 +33,6 @@ int job_state_get(struct archive *a, const char *kind, const char *id, struct it
 
 int job_state_purge(struct archive *a, const char *kind, const char *id); /* deletes its rows, not the job's output */
 
-/* Until the job has ended, its Status is then CANCELLING. */
-int job_state_cancel(struct archive *a, const char *kind, const char *id);
-bool job_state_is_cancelled(struct archive *a, const char *kind, const char *id); /* false if the repository fails */
-
 /* --- running a job ------------------------------------------------------------------------------------------------ */
 
 /* A record that is locked by the process that runs its job. */

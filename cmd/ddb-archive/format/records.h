@@ -3,7 +3,7 @@
  *
  *	KIND/ID/asked          the request: the record of ddb-protocol(5), as far as it is known then
  *	KIND/ID/step/NUMBER    progress, from which another process resumes after a crash
- *	KIND/ID/cancel         asks a bulk put to stop
+ *	KIND/ID/cancel         asks a bulk put to stop; until it has, its Status is CANCELLING
  *	KIND/ID/done           the attributes that the result adds to the item
  *
  * ID is the last component of the ARN: milliseconds since 1970 and a random suffix.  So records sort by age.

@@ -9,25 +9,12 @@
 #include "json/pjson.h"
 #include "restore/restore_schema.h"
 
-static bool is_kept(struct bytes name)
-{
-	static const char *const kept[] = { "AttributeDefinitions",  "GlobalSecondaryIndexes", "KeySchema",
-		                            "LocalSecondaryIndexes", "OnDemandThroughput",     "TableClass",
-		                            "VectorIndexes",         "WarmThroughput" };
-
-	return bytes_among(name, kept, ARRAY_LEN(kept));
-}
-
 /* A table without capacity units is on-demand. */
 static void put_throughput(struct item_build *b, struct bytes asked)
 {
-	uint64_t read = 0, write = 0;
-	struct value v;
+	struct bytes units = attr_map(asked, "ProvisionedThroughput");
+	uint64_t read = attr_number(units, "ReadCapacityUnits"), write = attr_number(units, "WriteCapacityUnits");
 
-	if (item_get(asked, BYTES_LIT("ProvisionedThroughput"), &v) && v.tag == ITEM_M) {
-		read = attr_number(v.body, "ReadCapacityUnits");
-		write = attr_number(v.body, "WriteCapacityUnits");
-	}
 	table_put_billing(b, read == 0 || write == 0);
 	attr_put_open(b, "ProvisionedThroughput", ITEM_M);
 	attr_put_u64(b, "ReadCapacityUnits", read);
@@ -39,15 +26,14 @@ static void put_throughput(struct item_build *b, struct bytes asked)
 /* known: add the attributes that autoadmin would assign, so that table_init can validate the definition. */
 static void build(struct item_build *b, struct bytes asked, bool known)
 {
-	struct item_iter it = item_iter(asked);
-	struct bytes name;
-	struct value v;
+	static const char *const kept[] = { "AttributeDefinitions",  "GlobalSecondaryIndexes", "KeySchema",
+		                            "LocalSecondaryIndexes", "OnDemandThroughput",     "TableClass",
+		                            "VectorIndexes",         "WarmThroughput" };
 
 	item_build_reset(b);
 	item_build_item(b);
-	while (item_next_pair(&it, &name, &v))
-		if (is_kept(name))
-			item_build_name(b, name), item_build_raw(b, v.raw);
+	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
+		attr_copy(b, asked, kept[i]);
 	attr_put_s(b, "TableName", object_bytes(asked, "TableName"));
 	put_throughput(b, asked);
 	if (known) {
@@ -60,15 +46,12 @@ static void build(struct item_build *b, struct bytes asked, bool known)
 /* Is the attribute missing, or a list of maps? */
 static bool has_objects(struct bytes asked, const char *name)
 {
-	struct value list, v;
-	struct item_iter it;
+	struct value v;
 
-	if (!item_get(asked, bytes_str(name), &list))
-		return true;
-	for (it = item_iter(list.body); list.tag == ITEM_L && item_next_value(&it, &v);)
+	for (struct item_iter it = attr_iter(asked, name); item_next_value(&it, &v);)
 		if (v.tag != ITEM_M)
 			return false;
-	return list.tag == ITEM_L;
+	return !attr_has(asked, name) || attr_is(asked, name, ITEM_L);
 }
 
 bool import_define(struct item_build *b, struct bytes json, struct buf *why)

@@ -109,21 +109,11 @@ static bool read_code(struct reading *r, size_t n, uint32_t *out)
 
 static bool put_character(struct reading *r, uint32_t c)
 {
-	struct buf *b = r->scratch;
+	uint8_t bytes[TEXT_CHAR_BYTES_MAX];
 
 	if (c > 0x10ffff || (c >= 0xd800 && c < 0xe000))
 		return fail(r, r->p, "an escape that is not a valid character");
-	if (c < 0x80) {
-		buf_u8(b, (uint8_t)c);
-	} else if (c < 0x800) {
-		buf_u8(b, (uint8_t)(0xc0 | c >> 6)), buf_u8(b, (uint8_t)(0x80 | (c & 63)));
-	} else if (c < 0x10000) {
-		buf_u8(b, (uint8_t)(0xe0 | c >> 12)), buf_u8(b, (uint8_t)(0x80 | (c >> 6 & 63))),
-			buf_u8(b, (uint8_t)(0x80 | (c & 63)));
-	} else {
-		buf_u8(b, (uint8_t)(0xf0 | c >> 18)), buf_u8(b, (uint8_t)(0x80 | (c >> 12 & 63)));
-		buf_u8(b, (uint8_t)(0x80 | (c >> 6 & 63))), buf_u8(b, (uint8_t)(0x80 | (c & 63)));
-	}
+	buf_put(r->scratch, bytes, text_put_char(bytes, c));
 	return true;
 }
 
@@ -215,7 +205,7 @@ static bool read_string(struct reading *r, struct bytes *out)
 
 static bool is_symbol(uint8_t c)
 {
-	return ((c | 32) >= 'a' && (c | 32) <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '$';
+	return text_is_alnum(c) || c == '_' || c == '$';
 }
 
 /* name or 'name' */
@@ -304,7 +294,7 @@ static bool read_number(struct reading *r, struct num *out)
 }
 
 /* {{base64}} */
-static bool read_blob(struct reading *r, struct buf *out)
+static bool read_blob(struct reading *r, struct bytes *out)
 {
 	const uint8_t *from = r->p;
 	size_t n;
@@ -320,30 +310,16 @@ static bool read_blob(struct reading *r, struct buf *out)
 			buf_u8(r->scratch, *r->p);
 	}
 	r->p += 2;
-	n = json_base64_size(buf_view(r->scratch));
-	room = buf_room(out, n);
+	room = buf_room(r->scratch, json_base64_size(buf_view(r->scratch))); /* behind the text */
 	if (room == NULL || !json_base64_decode(buf_view(r->scratch), room, &n))
 		return fail(r, from, "a blob that is not base64");
-	out->n += n;
+	*out = (struct bytes){ room, n };
 	return true;
-}
-
-static bool add_blob(struct reading *r, bool element)
-{
-	struct buf data = { 0 };
-	bool ok = read_blob(r, &data);
-
-	if (ok && element)
-		item_build_element(r->b, buf_view(&data));
-	else if (ok)
-		item_build_b(r->b, buf_view(&data));
-	buf_fini(&data);
-	return ok;
 }
 
 static bool is_number(const struct reading *r)
 {
-	return *r->p == '-' || (*r->p >= '0' && *r->p <= '9');
+	return *r->p == '-' || text_is_digit(*r->p);
 }
 
 /* --- containers --------------------------------------------------------------------------------------------------- */
@@ -435,25 +411,23 @@ static bool read_struct(struct reading *r, uint8_t tag)
 static bool read_element(struct reading *r, uint8_t tag)
 {
 	uint8_t encoded[NUM_BYTES_MAX];
-	struct bytes text;
+	struct bytes element = BYTES_NONE;
 	struct num n;
+	bool ok;
 
 	if (tag == ITEM_SS && (*r->p == '"' || follows(r, "'''"))) {
-		if (!read_string(r, &text))
-			return false;
-		item_build_element(r->b, text);
-		return true;
+		ok = read_string(r, &element);
+	} else if (tag == ITEM_BS && follows(r, "{{")) {
+		ok = read_blob(r, &element);
+	} else if (tag == ITEM_NS && is_number(r)) {
+		ok = read_number(r, &n);
+		element = (struct bytes){ encoded, ok ? num_encode(encoded, &n) : 0 };
+	} else {
+		ok = r->end - r->p < 3 && !r->whole ? need_more(r) : fail(r, r->p, "an element of another type than the set");
 	}
-	if (tag == ITEM_NS && is_number(r)) {
-		if (!read_number(r, &n))
-			return false;
-		item_build_element(r->b, (struct bytes){ encoded, num_encode(encoded, &n) });
-		return true;
-	}
-	if (tag == ITEM_BS && follows(r, "{{"))
-		return add_blob(r, true);
-	return (r->end - r->p >= 3 || r->whole || need_more(r)) &&
-	       fail(r, r->p, "an element of another type than the set");
+	if (ok)
+		item_build_element(r->b, element);
+	return ok;
 }
 
 static bool read_set(struct reading *r, uint8_t tag)
@@ -524,8 +498,12 @@ static bool read_value(struct reading *r, unsigned annotations)
 		item_build_n(r->b, &n);
 		return true;
 	}
-	if (follows(r, "{{"))
-		return add_blob(r, false);
+	if (follows(r, "{{")) {
+		if (!read_blob(r, &text))
+			return false;
+		item_build_b(r->b, text);
+		return true;
+	}
 	if (*r->p == '{')
 		return read_struct(r, ITEM_M);
 	return *r->p == '[' ? read_list(r) : read_word(r, annotations);
