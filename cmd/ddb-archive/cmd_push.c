@@ -88,7 +88,7 @@ static int push_all(struct archive *a, const struct cron_options *when)
 	int code = cron_begin(&all.cron, a, "push", CRON_PUSH, when);
 
 	if (code == 0)
-		code = control_plane_pitr_tables(a, add_name, &all);
+		code = control_plane_each(a, CONTROL_PLANE_PITR, add_name, &all);
 	if (code == 0)
 		code = workers_run_large(a, all.names, PUSH_LARGE_AT_ONCE, PUSH_LARGE_BYTES, push_next, &all);
 	if (code == 0)

@@ -57,7 +57,7 @@ static int snapshot_outdated(struct outdated *all)
 	int code = key_outdated_find(all->a, 0, &all->v, &all->n);
 
 	if (code == 0 && all->n > 0)
-		code = control_plane_all_tables(all->a, snapshot_if_outdated, all);
+		code = control_plane_each(all->a, CONTROL_PLANE_ALL, snapshot_if_outdated, all);
 	return code != 0 ? code : all->code;
 }
 

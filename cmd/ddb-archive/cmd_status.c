@@ -79,7 +79,7 @@ static int ask_cluster(struct status *s)
 		return 0;
 	for (size_t k = 0; k < s->rows; k++)
 		s->row[k].recovery = false;
-	return control_plane_pitr_tables(&s->a, add_live, s);
+	return control_plane_each(&s->a, CONTROL_PLANE_PITR, add_live, s);
 }
 
 static uint64_t lag_us(const struct status *s, const struct row *r)

@@ -77,8 +77,8 @@ int census_take(struct archive *a, struct census *out)
 	*out = (struct census){ .n = 0 };
 	if (code == 0 && !a->archives_all)
 		code = predecessor_origins(a, &origin, &origins);
-	if (code == 0 && n + origins > 0 && (code = control_plane_all_tables(a, add_id, &all)) == 0)
-		code = control_plane_followed_tables(a, add_id, &followed);
+	if (code == 0 && n + origins > 0 && (code = control_plane_each(a, CONTROL_PLANE_ALL, add_id, &all)) == 0)
+		code = control_plane_each(a, CONTROL_PLANE_FOLLOWED, add_id, &followed);
 	sort_ids(&all);
 	sort_ids(&followed);
 	for (const struct coverage *c = row; c < row + n && code == 0; c++) {

@@ -70,8 +70,8 @@ static int list_tables(struct round *r)
 		t->listed = false;
 		t->p.confirmed = 0;
 	}
-	code = r->progress_ms != NULL ? control_plane_follow(r->a, list_table, r)
-	                              : control_plane_followed_tables(r->a, list_table, r);
+	code = control_plane_each(r->a, r->progress_ms != NULL ? CONTROL_PLANE_FOLLOW : CONTROL_PLANE_FOLLOWED,
+	                          list_table, r);
 	HASH_ITER(hh, r->tables, t, next)
 		if (code == 0 && !t->listed)
 			remove_table(r, t);

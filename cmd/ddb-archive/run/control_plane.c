@@ -24,12 +24,14 @@ bool control_plane_allows_encryption(struct archive *a)
 	return control_plane_is_up(a) && settings_level_reach(a->link, &a->cluster, RPC_ADMIN_PATIENCE_MS) == RESULT_OK;
 }
 
-static int each_table(struct archive *a, struct bytes which, int (*each)(void *arg, const char *name, uint64_t id),
-                      void *arg)
+int control_plane_each(struct archive *a, enum control_plane_tables which,
+                       int (*each)(void *arg, const char *name, uint64_t id), void *arg)
 {
+	bool is_all = which == CONTROL_PLANE_ALL || (which != CONTROL_PLANE_PITR && a->archives_all);
+	const char *word = !is_all ? "" : which == CONTROL_PLANE_FOLLOW ? ADMIN_FOLLOWS_ALL : ADMIN_ALL;
 	struct buf answer = { 0 };
 	struct msg_admin_done m = { 0 };
-	enum result r = rpc_admin_ask(a->link, &a->cluster, admin_archived(BYTES_NONE, which), &answer, &m);
+	enum result r = rpc_admin_ask(a->link, &a->cluster, admin_archived(BYTES_NONE, bytes_str(word)), &answer, &m);
 	int code = 0;
 
 	if (r != RESULT_OK)
@@ -45,26 +47,6 @@ static int each_table(struct archive *a, struct bytes which, int (*each)(void *a
 	}
 	buf_fini(&answer);
 	return code;
-}
-
-int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
-{
-	return each_table(a, BYTES_NONE, each, arg);
-}
-
-int control_plane_all_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
-{
-	return each_table(a, BYTES_LIT(ADMIN_ALL), each, arg);
-}
-
-int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
-{
-	return each_table(a, a->archives_all ? BYTES_LIT(ADMIN_ALL) : BYTES_NONE, each, arg);
-}
-
-int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
-{
-	return each_table(a, a->archives_all ? BYTES_LIT(ADMIN_FOLLOWS_ALL) : BYTES_NONE, each, arg);
 }
 
 enum control_plane_presence control_plane_find(struct archive *a, const char *name, uint64_t *id)

@@ -9,17 +9,19 @@ bool control_plane_is_up(struct archive *a);
 /* Does it answer, and has the cluster FORMAT_LEVEL_ENCRYPTION?  This raises the level if it may. */
 bool control_plane_allows_encryption(struct archive *a);
 
+enum control_plane_tables {
+	CONTROL_PLANE_PITR, /* those with point-in-time recovery */
+	CONTROL_PLANE_ALL,
+	CONTROL_PLANE_FOLLOWED, /* those that are archived continuously: with a bucket, all */
+	CONTROL_PLANE_FOLLOW, /* the same for the process that follows them; autoadmin then has the nodes keep their logs */
+};
+
 /*
- * Call each for every table with point-in-time recovery.  each returns 0, or an exit code that ends the loop.  Returns
- * 0, or an exit code after logging why.
+ * Call each for these tables.  each returns 0, or an exit code that ends the loop.  Returns 0, or an exit code after
+ * logging why.
  */
-int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
-/* The same for all tables. */
-int control_plane_all_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
-/* The same for the tables that are archived continuously: with a bucket, all. */
-int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
-/* The same for the process that follows them; autoadmin then has the nodes keep their logs. */
-int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
+int control_plane_each(struct archive *a, enum control_plane_tables which,
+                       int (*each)(void *arg, const char *name, uint64_t id), void *arg);
 
 enum control_plane_presence { CONTROL_PLANE_UNKNOWN, CONTROL_PLANE_PRESENT, CONTROL_PLANE_GONE };
 

@@ -10,15 +10,10 @@
 static bool is_listed;                           /* among all tables */
 static enum control_plane_presence presence;
 
-int control_plane_all_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
+int control_plane_each(struct archive *a, enum control_plane_tables which, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
 {
 	(void)a;
-	return is_listed ? each(arg, "t", TABLE) : 0;
-}
-
-int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
-{
-	return recovery ? control_plane_all_tables(a, each, arg) : 0;
+	return is_listed && (recovery || which == CONTROL_PLANE_ALL) ? each(arg, "t", TABLE) : 0;
 }
 
 enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id)
@@ -26,11 +21,6 @@ enum control_plane_presence control_plane_table(struct archive *a, const char *n
 	(void)a;
 	CHECK(strcmp(name, "t") == 0 && id == TABLE);
 	return presence;
-}
-
-int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
-{
-	return control_plane_followed_tables(a, each, arg);
 }
 
 bool control_plane_is_up(struct archive *a)
