@@ -367,8 +367,8 @@ static int await_lock(struct archive *a, struct folder *f, const char *kind, str
 }
 
 /*
- * Dozens of jobs may want a turn, while a client waits for the agent's commit.  So the jobs first queue at a second lock,
- * which admits one of them at a time.  The agent skips that queue, and polls more often than its only rival.
+ * Dozens of jobs may want a turn, while a client waits for the agent's commit.  So the jobs first queue at a second
+ * lock, which admits one of them at a time.  The agent skips that queue, and polls more often than its only rival.
  */
 static int take_turn(struct archive *a, struct folder *f)
 {

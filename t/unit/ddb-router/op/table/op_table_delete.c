@@ -166,10 +166,12 @@ TEST(from_the_format_level_on_the_response_does_not_depend_on_the_archive)
 	begin(&f, true);
 	cluster.file.level = FORMAT_LEVEL_DELETING;
 	agent_says("backup-wake", RESULT_UNAVAILABLE, "");
+	agent_says("table-deleted", RESULT_UNAVAILABLE, "");
 	ask(&f, &req, "DeleteTable", TAB);
 	wait_for(&f, &req, UINT_MAX);
 	CHECK(req.status == 200 && strstr(body_of(&req), "\"TableStatus\":\"DELETING\"") != NULL);
 	CHECK(asked("backup-wake")->asked == 1 && asked("backup-create")->asked == 0);
+	CHECK_STR(asked("table-deleted")->name, "tab");
 	CHECK(route_cached(&f.r, BYTES_LIT("tab")) == NULL);
 	done(&req);
 	uv_run(&f.loop, UV_RUN_NOWAIT);
