@@ -46,7 +46,8 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 	if (q->inexact)
 		attr_put_u64(&b, "Inexact", 1);
 	item_build_close(&b);
-	code = control_plane_table(a, q->table, 0) == CONTROL_PLANE_PRESENT ? job_state_begin(a, &job, &b) : job_state_create(a, EXPORT_KIND, id, &b);
+	code = control_plane_table(a, q->table, 0) == CONTROL_PLANE_PRESENT ? job_state_begin(a, &job, &b)
+	                                                                    : job_state_create(a, EXPORT_KIND, id, &b);
 	item_build_fini(&b);
 	return code;
 }
@@ -112,7 +113,8 @@ int cmd_export(int argc, char **argv)
 		OPT_STR(0, "bucket", "NAME", "destination: a bucket at the archive's endpoint, or HOME/buckets/NAME",
 		        &q.bucket),
 		OPT_STR(0, "prefix", "PREFIX", "prefix of the files' names", &q.prefix),
-		OPT_STR(0, "to-time", "TIME", "export the table as of TIME, such as \"10 minutes ago\" (now)", &q.to_text),
+		OPT_STR(0, "to-time", "TIME", "export the table as of TIME, such as \"10 minutes ago\" (now)",
+		        &q.to_text),
 		OPT_STR(0, "incremental-from", "TIME", "export only the changes since TIME", &q.from_text),
 		HISTORY_INEXACT_OPT(&q.inexact),
 		OPT_CHOICE(0, "view", "VIEW", "for changes: NEW_AND_OLD_IMAGES or NEW_IMAGE", &q.view, views),

@@ -26,7 +26,8 @@ static void create_backup(struct agent_request *q)
 	if (code == 0)
 		agent_answer_built(q);
 	else if (code == DDB_EXIT_NEGATIVE)
-		agent_refuse(q, wanted.system ? RESULT_NO_TABLE : RESULT_NO_SUCH_TABLE, "Table not found: %.*s", BYTES_ARG(q->m.name));
+		agent_refuse(q, wanted.system ? RESULT_NO_TABLE : RESULT_NO_SUCH_TABLE, "Table not found: %.*s",
+		             BYTES_ARG(q->m.name));
 	else
 		agent_fail(q, code);
 }
@@ -49,8 +50,10 @@ static void delete_backup(struct agent_request *q)
 	if (code == 0)
 		code = may_erase ? backup_delete(q->a, q->id) : backup_hide(q->a, of.id, q->id);
 	if (code != 0 && folder_is_full(q->a)) {
-		agent_refuse(q, RESULT_NO_BACKUPS, "The archive's repository is full, so the deletion cannot be recorded. On a host of the "
-			"cluster, run: ddb-archive prune --delete-backup %s", q->id);
+		agent_refuse(q, RESULT_NO_BACKUPS,
+		             "The archive's repository is full, so the deletion cannot be recorded. On a "
+		             "host of the cluster, run: ddb-archive prune --delete-backup %s",
+		             q->id);
 	} else if (code != 0) {
 		agent_fail(q, code);
 	} else {

@@ -52,8 +52,10 @@ bool agent_has_room(struct agent_request *q)
 {
 	if (!q->has_room)
 		agent_refuse(q, RESULT_LIMIT,
-	         "Subscriber limit exceeded: Only %zu %s can be in progress at once. Please retry when one of them has "
-	         "ended", agent_kinds[q->queue].most, agent_kinds[q->queue].plural);
+		             "Subscriber limit exceeded: Only %zu %s can be in progress at once. Please retry when one "
+		             "of them has "
+		             "ended",
+		             agent_kinds[q->queue].most, agent_kinds[q->queue].plural);
 	return q->has_room;
 }
 
@@ -176,8 +178,8 @@ void agent_attend_jobs(struct agent *g)
 /* --- tables that jobs fill ---------------------------------------------------------------------------------------- */
 
 /*
- * If autoadmin rejects the claim, the creation fails with a better reason.  RESULT_NOT_READY makes the router repeat the
- * request.
+ * If autoadmin rejects the claim, the creation fails with a better reason.  RESULT_NOT_READY makes the router repeat
+ * the request.
  */
 void agent_create(struct agent_request *q, struct bytes definition)
 {

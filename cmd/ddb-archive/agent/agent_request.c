@@ -42,13 +42,14 @@ void agent_fail_for(struct agent_request *q, int code, const char *why)
 {
 	bool away = code == DDB_EXIT_UNAVAILABLE;
 
-	agent_refuse(q, away ? RESULT_UNAVAILABLE : RESULT_NO_BACKUPS, "The archive cannot be used: %s. %s; run ddb-archive probe for details", why,
-	                away ? "Its server does not answer"
-	                : code == DDB_EXIT_REFUSED
-	                        ? "Give ddb-archive permission to write there, and all keys of the archive "
-	                          "(ddb-archive key --add)"
-	                        : "Give ddb-archive permission and space to write there, or name another archive in "
-	                          "the cluster file");
+	agent_refuse(q, away ? RESULT_UNAVAILABLE : RESULT_NO_BACKUPS,
+	             "The archive cannot be used: %s. %s; run ddb-archive probe for details", why,
+	             away ? "Its server does not answer"
+	             : code == DDB_EXIT_REFUSED
+	                     ? "Give ddb-archive permission to write there, and all keys of the archive "
+	                       "(ddb-archive key --add)"
+	                     : "Give ddb-archive permission and space to write there, or name another archive in "
+	                       "the cluster file");
 }
 
 void agent_fail(struct agent_request *q, int code)

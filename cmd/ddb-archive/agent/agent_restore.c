@@ -89,8 +89,9 @@ bool agent_can_export(struct agent_request *q)
 	if (is_unanswered(code))
 		agent_fail(q, code);
 	else if (predecessor_is_view(&of))
-		agent_refuse(q, RESULT_EXPORT_TIME, "That time is from before the table was recovered into this cluster. Restore the "
-				     "table to that time, and export the new table");
+		agent_refuse(q, RESULT_EXPORT_TIME,
+		             "That time is from before the table was recovered into this cluster. Restore the "
+		             "table to that time, and export the new table");
 	return q->result == RESULT_OK;
 }
 
@@ -224,7 +225,8 @@ static bool find_source(struct agent_request *q, struct archive *of, struct pitr
 		is = item_build_view(&q->build);
 		*time = attr_number(is, "Time");
 		if (backup_why_lost(is).n > 0) {
-			agent_refuse(q, RESULT_NO_BACKUP, "The backup cannot be restored: %.*s", BYTES_ARG(backup_why_lost(is)));
+			agent_refuse(q, RESULT_NO_BACKUP, "The backup cannot be restored: %.*s",
+			             BYTES_ARG(backup_why_lost(is)));
 			return false;
 		}
 		if (*time == 0) {

@@ -70,7 +70,8 @@ static int check_is_new(struct agent_request *q, struct archive *a)
 	else if (same != NULL)
 		buf_set(&q->body, same->item);
 	else if (rival != NULL)
-		agent_refuse(q, RESULT_IN_USE, "The table has a bulk put in progress. Wait for its end, or cancel it: %.*s",
+		agent_refuse(q, RESULT_IN_USE,
+		             "The table has a bulk put in progress. Wait for its end, or cancel it: %.*s",
 		             BYTES_ARG(object_bytes(rival->item, job_state_arn_name(k->name))));
 	records_fini(&all);
 	return code == 0 && (same != NULL || rival != NULL) ? DDB_EXIT_BUSY : code;
@@ -170,7 +171,8 @@ static void request_cancel(struct agent_request *q)
 	if (!agent_find(q, namespace_strip(q->m.name), &of))
 		return;
 	if (attr_number(item_build_view(&q->build), "Ended") > 0) {
-		agent_refuse(q, RESULT_INVALID, "The bulk operation has ended, and cannot be cancelled: %.*s", BYTES_ARG(namespace_strip(q->m.name)));
+		agent_refuse(q, RESULT_INVALID, "The bulk operation has ended, and cannot be cancelled: %.*s",
+		             BYTES_ARG(namespace_strip(q->m.name)));
 		return;
 	}
 	code = rows_put_head(q->a, ITEM_EMPTY, JOB_STATE_BULK "/%s/" RECORDS_CANCEL, q->id);

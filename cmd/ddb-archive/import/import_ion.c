@@ -423,7 +423,8 @@ static bool read_element(struct reading *r, uint8_t tag)
 		ok = read_number(r, &n);
 		element = (struct bytes){ encoded, ok ? num_encode(encoded, &n) : 0 };
 	} else {
-		ok = r->end - r->p < 3 && !r->whole ? need_more(r) : fail(r, r->p, "an element of another type than the set");
+		ok = r->end - r->p < 3 && !r->whole ? need_more(r)
+		                                    : fail(r, r->p, "an element of another type than the set");
 	}
 	if (ok)
 		item_build_element(r->b, element);

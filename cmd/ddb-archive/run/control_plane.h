@@ -13,7 +13,7 @@ enum control_plane_tables {
 	CONTROL_PLANE_PITR, /* those with point-in-time recovery */
 	CONTROL_PLANE_ALL,
 	CONTROL_PLANE_FOLLOWED, /* those that are archived continuously: with a bucket, all */
-	CONTROL_PLANE_FOLLOW, /* the same for the process that follows them; autoadmin then has the nodes keep their logs */
+	CONTROL_PLANE_FOLLOW,   /* the same for their follower; autoadmin then has the nodes keep their logs */
 };
 
 /*
