@@ -415,7 +415,10 @@ static struct object *any_object(const struct site *s, const char *dir, const ch
 	return chosen;
 }
 
-/* A page has a second copy, and only the newest commit counts.  So this is no excuse for anything. */
+/*
+ * A page has a second copy, and only the newest commit counts.  So this is no excuse for anything.  Two commits stay,
+ * because a writer that finds nothing but its own rightly reports that the archive has vanished.
+ */
 static void damage_manifest(struct site *s)
 {
 	struct commit_listing commits;
@@ -434,7 +437,7 @@ static void damage_manifest(struct site *s)
 		spoil(o);
 	}
 	judge_open(&a, s);
-	if (commit_list(&a, true, &commits) == REPO_OK && commits.n > 1 &&
+	if (commit_list(&a, true, &commits) == REPO_OK && commits.n > 2 &&
 	    (o = any_object(s, COMMIT_DIR, commit_name(&a, commits.v[0].serial))) != NULL) {
 		world.count.spoiled_commits++;
 		spoil(o);

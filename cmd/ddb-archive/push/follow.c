@@ -1,7 +1,6 @@
 #include "push/follow.h"
 
 #include <poll.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "base/clock.h"

@@ -1,7 +1,5 @@
 #include "push/follow_lease.h"
 
-#include <stdlib.h>
-
 #include "base/clock.h"
 #include "calls/rpc_admin.h"
 #include "calls/trouble.h"
