@@ -244,6 +244,7 @@ static bool has_same_periods(const struct coverage *x, const struct coverage *y)
 /*
  * Times and intents may be stored in any order.  But the markers of floors and gaps refer to each other, so an edit
  * that changes them must have seen the present ones.  If it has not, t gets those, and the result is REPO_EXISTS.
+ * A dropped table is exempt.  It has no writers, and this very commit may just have stored that it has expired.
  */
 static enum repo_result check_periods(struct archive *a, struct legacy_tables *t, struct legacy_heads *heads,
                                       const struct table_change *v, size_t n)
@@ -257,7 +258,7 @@ static enum repo_result check_periods(struct archive *a, struct legacy_tables *t
 		struct manifest_row row = { x->row.key, .is_deleted = true };
 		struct coverage found;
 
-		if (has_same_periods(&x->old, &x->now))
+		if (x->now.dropped > 0 || has_same_periods(&x->old, &x->now))
 			continue;
 		r = legacy_tables_list(a, fresh, heads, n > 1 ? 0 : x->now.table, &rows);
 		read_row(fresh, row.key, x->now.table, &found);

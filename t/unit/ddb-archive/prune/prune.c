@@ -137,6 +137,7 @@ TEST(of_a_dropped_table_only_the_backups_stay)
 		enter_backup("asked", "Created", 1);
 		enter_backup("done", "Time", 1500);
 		covered.dropped = covered.time;
+		coverage_exclude(&covered, &(struct coverage_range){ COVERAGE_GAP, 4000, .to = 4500 });
 		CHECK_INT(folder_commit(&bench, cover_table, NULL), 0);
 		CHECK_INT(prune_with("--quiet"), 0);
 		CHECK_STR(layout(), level == 10 ? "@1 1-2 3-4" : "@1 1-2");
@@ -144,7 +145,8 @@ TEST(of_a_dropped_table_only_the_backups_stay)
 		CHECK_INT(folder_commit(&bench, delete_backup, NULL), 0);
 		CHECK_INT(bench_run(cmd_prune, "--keep-within=36500d", "--quiet", &out), 0); /* it stays expired */
 		CHECK_STR(keys_of(level, "t"), "");
-		CHECK(has_files(0, "t/*") && has_files(0, "dropped/*"));
+		CHECK(has_files(0, "t/*") && has_files(0, "dropped/*") && has_files(0, "gap/*"));
+		coverage_fini(&covered);
 		bench_close();
 	}
 	buf_fini(&out);
