@@ -339,6 +339,19 @@ static bool continues(const struct chain *c, const struct chain *now)
 	return now->whole == c->whole || (now->whole == c->stored.whole && now->next == c->stored.next);
 }
 
+/* prune may have deleted an upload of format 1 at any time, unless the conversion has made a row of it. */
+static int check_upload(struct archive *a, struct manifest_row row, uint64_t swept)
+{
+	uint64_t serial = 0;
+	int code = 0;
+
+	if (row.object == NULL)
+		return 0;
+	if (!upload_parse(row.object, &serial))
+		code = rows_get(a, NULL, "%s", row.key);
+	return code == DDB_EXIT_NEGATIVE || serial < swept ? CHAIN_OUTDATED : code;
+}
+
 int chain_check(struct archive *a, struct chain *c, bool changes_periods)
 {
 	struct folder_info folder;
@@ -348,13 +361,10 @@ int chain_check(struct archive *a, struct chain *c, bool changes_periods)
 	c->found = UINT64_MAX;
 	if (code != 0 || (folder.is_legacy && !changes_periods && c->snapshot == c->stored.snapshot))
 		return code;
-	for (size_t i = 0; i < c->staged.n; i++) {
-		const char *object = row_list_at(&c->staged, i).object;
-		uint64_t serial = 0;
-
-		if (object != NULL && (upload_parse(object, &serial), serial < folder.head.swept))
-			return CHAIN_OUTDATED;
-	}
+	for (size_t i = 0; i < c->staged.n && code == 0 && !folder.is_legacy; i++)
+		code = check_upload(a, row_list_at(&c->staged, i), folder.head.swept);
+	if (code != 0)
+		return code;
 	code = load_end(a, c, &now);
 	c->found = folder.is_legacy ? UINT64_MAX : now.next;
 	return code != 0 || continues(c, &now) ? code : CHAIN_OUTDATED;
