@@ -23,10 +23,10 @@
 #include "folder/rows.h"
 #include "folder/tables.h"
 #include "format/chain.h"
+#include "legacy/legacy_objects.h"
 
 #define SEGMENT_KEY "t/#/g/#/log/#"
 #define SNAPSHOT_KEY "t/#/g/#/snap/#/"
-#define UNKNOWN_END UINT64_MAX /* of a chain whose last segment stems from format 1, and has no head */
 
 struct lost_branch {
 	uint64_t serial; /* of its last commit */
@@ -81,6 +81,24 @@ static int fail_incomplete(struct archive *a, const struct lost_branch *b, const
 	                     missing, a->id, (uint32_t)(~b->serial >> BRANCH_BITS));
 }
 
+/* The row of a segment from format 1 has no head, but that of a log's last one must tell where the log ends. */
+static enum repo_result read_end_of_log(struct archive *a, struct row_list *rows, size_t i)
+{
+	struct manifest_row row = row_list_at(rows, i);
+	struct buf head = { 0 };
+	enum repo_result r;
+
+	if (row.head.n > 0 || !archive_match(row.key, SEGMENT_KEY, (uint64_t[ARCHIVE_MATCH_MAX]){ 0 }) ||
+	    (i + 1 < rows->n &&
+	     strncmp(row.key, row_list_at(rows, i + 1).key, (size_t)(strrchr(row.key, '/') - row.key)) == 0))
+		return REPO_OK;
+	r = legacy_objects_read_head(a, &row, &head);
+	row.head = buf_view(&head);
+	row_list_put(rows, &row);
+	buf_fini(&head);
+	return r;
+}
+
 static int read_branch(struct archive *a, struct lost_branch *b)
 {
 	struct folder_listing listed = { .bytes = 0 };
@@ -95,6 +113,8 @@ static int read_branch(struct archive *a, struct lost_branch *b)
 
 		if (row.object != NULL && is_carried_over(row.key) && folder_listing_check(&listed, &row) != REPO_OK)
 			code = fail_incomplete(a, b, row.object);
+		else if ((r = read_end_of_log(a, &b->rows, i)) != REPO_OK)
+			code = archive_failed(a, row_list_at(&b->rows, i).object, r);
 	}
 	folder_listing_fini(&listed);
 	return code;
@@ -157,8 +177,7 @@ static int close_chain(struct archive *a, const struct lost_branch *b, struct ch
 	row_list_find(&b->rows, key, &lost_table);
 	if (code == 0 && lost.next > 0 && lost.next < now.next)
 		code = put_gap(a, lost, lost.next + 1, attr_number(lost_table.head, "Time"), add_segment);
-	else if (code == 0 && now.next > 0 && now.next < lost.next && lost.next != UNKNOWN_END &&
-	         (code = tables_get(a, lost.table, &table)) == 0)
+	else if (code == 0 && now.next > 0 && now.next < lost.next && (code = tables_get(a, lost.table, &table)) == 0)
 		code = put_gap(a, now, now.next + 1, table.time, add_segment);
 	coverage_fini(&table);
 	free(key);
@@ -183,7 +202,7 @@ static int close_chains(struct archive *a, const struct lost_branch *b)
 			end = (struct chain){ .table = n[0], .group = n[1] };
 		}
 		if (is_segment)
-			end.next = row.head.n > 0 ? attr_number(row.head, "Last") + 1 : UNKNOWN_END;
+			end.next = row.head.n > 0 ? attr_number(row.head, "Last") + 1 : n[2];
 		else
 			end.next = MAX(end.next, n[2]);
 	}
