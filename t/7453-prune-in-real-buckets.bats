@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # prune in a bucket that is full, that deletes nothing, or that keeps all versions.  t/unit/ddb-archive/prune/ has the rules.
+# prepare: t/tools/conda seaweedfs weed
 load bash/helpers
 load bash/bucket
 
@@ -79,6 +80,29 @@ frees_a_full_bucket() {
 	assert_equal "$(parts)" 1
 	fake_is
 	ddb-archive prune --keep-within 1ms --delete-backup "$BACKUP"
+	assert_equal "$(round_of)" 3
+	ddb-archive verify
+}
+
+# This is what the command s3.bucket.quota.enforce does to a bucket that is over its quota, or within it again.
+seaweedfs_is_full() { # true|false
+	local master
+	master=$(tr '\0' '\n' <"/proc/$(<"$S3/pid")/cmdline" | sed -n 's/^-master\.port.*=//p' | paste -s -d .)
+	"$("$DDB_ROOT/t/tools/conda" seaweedfs weed)" shell -master="127.0.0.1:$master" \
+		<<<"fs.configure -locationPrefix=/buckets/test/ -readOnly=$1 $([ "$1" = true ] || echo -delete) -apply"
+}
+
+# bats test_tags=long
+@test "full bucket: SeaweedFS responds with an internal error, and prune frees history all the same" {
+	S3_SERVER=seaweedfs s3_start
+	begin
+	seaweedfs_is_full true
+	run ! ddb-archive prune --keep-within 1ms
+	assert_output --partial 'the bucket may be over its quota'
+	assert_output --partial 'the repository is still full'
+	assert_equal "$(parts)" 2
+	seaweedfs_is_full false
+	wait_for ddb-archive prune --keep-within 1ms
 	assert_equal "$(round_of)" 3
 	ddb-archive verify
 }

@@ -386,8 +386,7 @@ static enum repo_result classify_region(struct s3_http *h, const struct s3_xml_e
  *	Ceph    403 QuotaExceeded, 507 InsufficientCapacity
  *	MinIO   400 XMinioAdminBucketQuotaExceeded, 507 XMinioStorageFull
  *	Garage  403 AccessDenied, with a message that the "quota is reached"
- * A 429 or 503 that mentions a quota limits the rate of requests.  SeaweedFS responds with 500 InternalError, as
- * for any other failure, so its quota is not recognized.
+ * A 429 or 503 that mentions a quota limits the rate of requests.  For SeaweedFS see give_up.
  */
 static bool is_full(long status, const struct s3_xml_error *e)
 {
@@ -563,6 +562,22 @@ static enum repo_result attempt_with_remedies(struct s3_http *h)
 	}
 }
 
+/*
+ * A full bucket makes SeaweedFS respond with 500 InternalError, as any other failure does.  So its bucket counts as
+ * full only if that was still the response to a PUT after all retries.
+ */
+static enum repo_result give_up(struct s3_http *h)
+{
+	const char *server = client_headers_get(&h->head, "server");
+
+	if (status_of(h) != 500 || strcmp(h->request->method, "PUT") != 0 || server == NULL ||
+	    strstr(server, "SeaweedFS") == NULL)
+		return REPO_UNAVAILABLE;
+	h->repo->shared->full_as = REPO_UNAVAILABLE;
+	return fail_request(h, REPO_FULL,
+	                    "500 InternalError; the bucket may be over its quota, or its volumes may be full");
+}
+
 enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r)
 {
 	uint64_t end_ms = 0;
@@ -577,8 +592,10 @@ enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r)
 		now = clock_ms();
 		if (retries == 0)
 			end_ms = now + h->shared->retry_ms;
-		if (result != REPO_UNAVAILABLE || now >= end_ms)
+		if (result != REPO_UNAVAILABLE)
 			return result;
+		if (now >= end_ms)
+			return give_up(h);
 		wait_sleep_ms(wait_jitter(MIN(wait_backoff(PAUSE_MS, PAUSE_MS_MAX, retries), end_ms - now)));
 	}
 }
