@@ -253,6 +253,7 @@ void judge_present(struct site *s);
 void judge_garbage(struct site *s);
 
 void vanish_act(void); /* copies the bucket, replaces it by that copy or by nothing, or copies the lost one back */
+void vanish_delete_notices(void);
 bool vanish_end(void); /* copies it back, and deletes the notices.  False: nothing has vanished */
 
 void replica_copy_some(void);

@@ -569,6 +569,8 @@ void operator_finish(void)
 	end_faults();
 	judge_notices(world.site);
 	world.is_calm = true;
+	if (world.count.lost_rows > 0) /* a host deletes no garbage while it has the notice */
+		vanish_delete_notices();
 	if (vanish_end()) {
 		must_succeed(start_verification(world.site, true));
 		world.damaged = 0; /* so the judge excuses nothing */

@@ -33,11 +33,8 @@ static void put_back(void)
 	copy_all(&world.bucket, &lost);
 }
 
-bool vanish_end(void)
+void vanish_delete_notices(void)
 {
-	if (world.count.vanishings == 0)
-		return false;
-	put_back();
 	for (unsigned host = 0; host < HOSTS; host++) {
 		struct archive a;
 
@@ -45,6 +42,14 @@ bool vanish_end(void)
 		unlink(archive_state_path(&a, "vanished"));
 		archive_close(&a);
 	}
+}
+
+bool vanish_end(void)
+{
+	if (world.count.vanishings == 0)
+		return false;
+	put_back();
+	vanish_delete_notices();
 	return true;
 }
 
