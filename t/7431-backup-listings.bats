@@ -155,6 +155,7 @@ pages_are_stored() {
 	cluster_start
 	wait_for lists old
 	bucket_set delay
+	wait_for refute pgrep -f "ddb-archive mend .*$DDB_HOME" # the check after a start reads the predecessor, too
 	ddb backup tab --name new
 	bucket_forget
 	assert_equal "$(names), $(names)" 'old new, old new'
