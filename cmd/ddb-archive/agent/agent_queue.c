@@ -53,8 +53,7 @@ bool agent_has_room(struct agent_request *q)
 	if (!q->has_room)
 		agent_refuse(q, RESULT_LIMIT,
 		             "Subscriber limit exceeded: Only %zu %s can be in progress at once. Please retry when one "
-		             "of them has "
-		             "ended",
+		             "of them has ended",
 		             agent_kinds[q->queue].most, agent_kinds[q->queue].plural);
 	return q->has_room;
 }
