@@ -179,10 +179,15 @@ static bool enters_definition(const struct push *p, bool has_all_logs)
 }
 
 /* prune may have removed the table since this process entered its definition. */
+static bool may_lack_definition(const struct push *p, const struct coverage *row)
+{
+	return row->floor == 0 || row->floor < p->floor;
+}
+
 static int enter_table(struct archive *a, const struct push *p, struct coverage *row)
 {
-	bool may_lack_it = row->floor == 0 || row->floor < p->floor;
-	int code = enters_definition(p, is_done(p)) || may_lack_it ? enter_definition(a, &p->location) : 0;
+	bool needs_definition = enters_definition(p, is_done(p)) || may_lack_definition(p, row);
+	int code = needs_definition ? enter_definition(a, &p->location) : 0;
 
 	for (size_t i = 0; i < p->location.parts && code == 0; i++)
 		code = enter_chain(a, &p->chain[i], row);
@@ -297,7 +302,7 @@ static int edit_part(struct archive *a, void *arg)
 		code = CHAIN_OUTDATED;
 	if (code == 0)
 		code = chain_check(a, c->o->c, c->has_gap);
-	if (code == 0 && enters_definition(p, false))
+	if (code == 0 && (enters_definition(p, false) || may_lack_definition(p, &row)))
 		code = enter_definition(a, &p->location);
 	if (code == 0)
 		code = enter_chain(a, c->o->c, &row);

@@ -107,15 +107,20 @@ static int sweep(struct archive *a, void *serial)
 
 TEST(a_first_push_enters_the_definition_again_if_prune_has_removed_it)
 {
-	struct push p;
+	for (int is_whole = 0; is_whole < 2; is_whole++) {
+		struct push p;
 
-	start_unarchived(&p);
-	CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
-	CHECK_INT(push_stage(&bench, &p), 0);
-	CHECK_INT(folder_commit(&bench, remove_table, NULL), 0);
-	CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
-	CHECK_STR(keys_of(FORMAT_LEVEL_MANIFEST, "t/0000000000000005/def/"), "0000000000000001");
-	stop(&p);
+		start_unarchived(&p);
+		CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
+		CHECK_INT(push_stage(&bench, &p), 0);
+		CHECK_INT(folder_commit(&bench, remove_table, NULL), 0);
+		if (is_whole)
+			CHECK_INT(push_commit(&bench, &p, NULL, NULL), 0);
+		else
+			CHECK_INT(push_commit_part(&(struct push_part){ &bench, &p, p.location.part, p.chain, .lock = NULL }), 0);
+		CHECK_STR(keys_of(FORMAT_LEVEL_MANIFEST, "t/0000000000000005/def/"), "0000000000000001");
+		stop(&p);
+	}
 }
 
 TEST(the_floor_is_not_that_of_a_snapshot_which_another_has_displaced)
