@@ -160,11 +160,17 @@ last_inherited() { # TABLE
 	new_cluster b "$TEMP/copy"
 	run -3 --separate-stderr ddb-archive recover --json
 	time=$(date -d "$(column time | cut -d, -f1)" +%s.%N)
-	wait_for last_inherited west
-	last_inherited west | jq -e ". <= $time + 0.001"
+	wait_for last_inherited east
+	last_inherited east | jq -e ". <= $time + 0.001"
 	ddb backup west
+	if last_inherited west; then # the newest manifest may need a missing segment for times that an earlier one restores
+		last_inherited west | jq -e ". <= $time + 0.001"
+		ddb restore west --to-time "$(last_inherited west)" --as inherited
+	else
+		refute ddb-archive restore west --cluster "$OLD" --print --offline --to-time "$time"
+	fi
 	cp -a "$TEMP/repo/." "$TEMP/copy"
-	last_inherited west | jq -e ". <= $time + 0.001"
+	last_inherited east | jq -e ". <= $time + 0.001"
 	ddb-archive adopt
 	last_inherited west | jq -e ". > $time + 0.001"
 	ddb down

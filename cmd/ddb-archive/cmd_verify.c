@@ -72,7 +72,7 @@ static char *usual_state_path(const struct archive *a)
 
 /*
  * The named folder comes first, and then its predecessors in the order of their names.  So a resume point lies either
- * in the first, or after all of it.  Without the key the checksums are still verified, but the predecessors are unknown.
+ * in the first, or after all of it.  Without the key only the checksums of the first can be verified.
  */
 static int verify_folders(struct archive *named, struct verify *v, const char *from)
 {
@@ -119,7 +119,7 @@ static bool has_vanished(struct archive *a)
 	return true;
 }
 
-/* Without any commit, a copy has no rows that could be wrong.  It must then have the objects of format 1, and no others. */
+/* Without any commit, a copy has no rows that could be wrong.  So it must have only objects of format 1. */
 static int need_manifest(struct archive *a)
 {
 	struct folder_listing l = { .bytes = 0 };

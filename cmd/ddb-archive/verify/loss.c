@@ -97,8 +97,8 @@ int loss_at(struct loss *l, uint64_t time, uint64_t finished, bool *is_lost)
 /* --- all times ---------------------------------------------------------------------------------------------------- */
 
 /*
- * The times from `low` to `high` are restored from the same snapshot, and `high` is lost.  A later time needs all that
- * an earlier one does, so a binary search finds the first that is lost.
+ * The times from `low` to before `high` are restored from the same snapshot.  A later time needs all that an earlier one
+ * does, so a binary search finds the first whose own entries are lost, or else `high`.  The caller looks for locks.
  */
 static int find_first_lost(struct loss *l, uint64_t group, uint64_t low, uint64_t high, uint64_t *first)
 {
@@ -107,7 +107,7 @@ static int find_first_lost(struct loss *l, uint64_t group, uint64_t low, uint64_
 	for (uint64_t time = low; low < high && code == 0; time = low + (high - low) / 2) {
 		bool is_lost;
 
-		code = check_plan(l, &(struct restore_plan){ .group = group, .time = time }, &is_lost);
+		code = check_plan(l, &(struct restore_plan){ .group = group, .time = time, .until = time }, &is_lost);
 		if (is_lost)
 			high = time;
 		else
@@ -180,7 +180,7 @@ static int check_period(struct loss *l, const struct inventory_group *g, struct 
 		first = time + 1;
 		p.until = UINT64_MAX;
 		if (code == 0 && is_lost)
-			code = find_first_lost(l, g->group, begin, time, &first);
+			code = find_first_lost(l, g->group, begin, time + 1, &first);
 		else if (code == 0 && time == period.to) /* the log may go on after the period, up to a gap */
 			code = check_plan(l, &p, &is_lost);
 		if (code == 0 && is_lost && first > begin)

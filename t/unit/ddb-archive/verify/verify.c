@@ -115,6 +115,12 @@ static int acknowledge_all(struct archive *a, void *arg)
 	return findings_acknowledge(a, NULL, arg);
 }
 
+/* Only a row tells when a missing segment begins. */
+static bool has_rows(void)
+{
+	return bench.cluster.level >= FORMAT_LEVEL_MANIFEST;
+}
+
 static void save_objects(void)
 {
 	CHECK_INT(in_folder("cp -a t ../../saved"), 0);
@@ -147,7 +153,7 @@ TEST(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
 		save_objects();
 		bench_spoil(LOG(4), true);
 		CHECK(check(NONE) > 0);
-		CHECK_STR(lost_times(), "3000-9500 ");
+		CHECK_STR(lost_times(), has_rows() ? "3999-9500 " : "3000-9500 ");
 		CHECK(!is_lost("00000000000001-00000000") && is_lost("00000000000002-00000000") && !is_lost("00000000000003-00000000"));
 		CHECK_INT(is_lost("00000000000004-00000000"), bench.cluster.level < FORMAT_LEVEL_MANIFEST); /* only a row tells when it begins */
 		CHECK(strstr(alarm_text(), "table t, partition 7") && strstr(alarm_text(), "nightly (00000000000002-00000000)"));
@@ -175,9 +181,7 @@ TEST(every_time_that_is_still_offered_restores_whichever_two_objects_are_damaged
 		for (uint64_t time = 500; time <= 18000; time += 500) {
 			bool is_offered = coverage_range_at(&c, COVERAGE_DAMAGE, time) == NULL;
 
-			/* Between two segments a restore needs the later one if an item is locked, so such a time may be left out. */
-			if (is_offered || time % 3000 != 500)
-				CHECK_INT(items_at(time)[0] == 'a', is_offered);
+			CHECK_INT(items_at(time)[0] == 'a', is_offered);
 		}
 		coverage_fini(&c);
 		bench_close();
@@ -190,10 +194,10 @@ TEST(a_range_is_open_until_a_new_snapshot)
 		put_history();
 		bench_spoil(LOG(13), true);
 		check(NONE);
-		CHECK_STR(lost_times(), "12000- ");
+		CHECK_STR(lost_times(), has_rows() ? "12999- " : "12000- ");
 		put_snapshot(19, 18500, "a", 18);
 		check(NONE);
-		CHECK_STR(lost_times(), "12000-18500 ");
+		CHECK_STR(lost_times(), has_rows() ? "12999-18500 " : "12000-18500 ");
 	}
 }
 
@@ -203,7 +207,7 @@ TEST(the_newest_segment_is_missed)
 		put_history();
 		bench_spoil(LOG(16), true);
 		CHECK(check(NONE) > 0);
-		CHECK(strstr(lost_times(), "15000- ") != NULL);
+		CHECK(strstr(lost_times(), has_rows() ? "15999- " : "15000- ") != NULL);
 	}
 }
 
@@ -417,7 +421,7 @@ TEST(the_lost_times_of_a_predecessor_are_not_offered_and_its_later_times_are_no_
 	CHECK_STR(offered_times(&successor, 77), "500-11000 ");
 	bench_spoil(LOG(4), true);
 	CHECK(check(NONE) > 0);
-	CHECK_STR(offered_times(&successor, 77), "500-3000 9500-11000 ");
+	CHECK_STR(offered_times(&successor, 77), "500-3999 9500-11000 ");
 	CHECK_STR(lost_times(), ""); /* the folder itself is only read */
 	restore_objects();
 	CHECK_INT(check(NONE), 0);
@@ -644,7 +648,7 @@ TEST(two_checks_that_find_different_objects_keep_both)
 	bench_spoil(LOG(16), true);
 	CHECK_INT(verify_folder(&slow, &v), 0);
 	CHECK_INT(folder_refresh(&bench), 0);
-	CHECK_STR(lost_times(), "3000-9500 15000- ");
+	CHECK_STR(lost_times(), "3999-9500 15999- ");
 	process_end(&slow);
 	bench_close();
 }
@@ -663,7 +667,7 @@ TEST(a_slow_check_does_not_erase_what_a_later_one_has_found)
 	CHECK(check(ALL) > 0);
 	CHECK_INT(verify_folder(&slow, &v), 0);
 	CHECK_INT(folder_refresh(&bench), 0);
-	CHECK_STR(lost_times(), "3000-9500 15000- ");
+	CHECK_STR(lost_times(), "3999-9500 15999- ");
 	process_end(&slow);
 	bench_close();
 }
