@@ -111,9 +111,9 @@ rehearse() {
 	assert_equal "$(drill bucket_count '^(PUT|DELETE|POST)')" 0
 
 	drill bucket_set refuse
-	type_on t "$(commands 2 t && commands 3 t)"
+	type_on t "$(commands 2 t && commands 3 t | sed '/--delete/a ddb backup --list --json >listed')"
 	assert_line '{"id":"first"}'
-	drill bucket_saw '^PUT .*/hidden/'
+	refute grep -F "$ARN" listed
 
 	type_on c "$(commands 4 c)"
 	assert_file_exists safe/home.tar
