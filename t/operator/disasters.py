@@ -255,6 +255,8 @@ class DisasterOperator(Operator):
 
     def finish(self):
         """Checks all that is still offered."""
+        if not self.kept_backups():  # an incomplete copy may have lost them all
+            self.step_backup()
         self.check_backups(8)
         self.step_restore_time()
         self.when_free("verify", allowed=self.statuses_of_checks())
