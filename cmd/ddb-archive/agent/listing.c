@@ -130,6 +130,15 @@ static int add_folders(struct listing *l, struct archive *a, const char *kind)
 	return predecessor_walk_end(&w);
 }
 
+/* Without predecessors only a commit changes the listing.  So the pages of a long one do not each copy all records. */
+static bool is_unchanged(const struct listing *l, struct archive *a)
+{
+	struct folder_info own;
+
+	return l->began_ms > 0 && l->folders == 1 && l->folder->due_ms > 0 && folder_info(a, &own) == 0 &&
+	       !own.is_legacy && l->folder->own_time == own.head.time;
+}
+
 /* The marks are read first, because prune removes a mark after its backup. */
 int listing_update(struct listing *l, struct archive *a, const char *kind, uint64_t since_ms)
 {
@@ -139,8 +148,10 @@ int listing_update(struct listing *l, struct archive *a, const char *kind, uint6
 
 	if (l->began_ms > since_ms)
 		return 0;
-	records_fini(&l->all);
 	code = timeline_refresh(a);
+	if (code == 0 && is_unchanged(l, a))
+		return 0;
+	records_fini(&l->all);
 	if (code == 0 && strcmp(kind, BACKUP_KIND) == 0)
 		code = backup_list_hidden(a, &hidden);
 	if (code == 0)
