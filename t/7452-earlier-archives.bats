@@ -206,8 +206,7 @@ restart_host() { # HOST DIR
 	wait_for ddb status
 }
 
-@test "three hosts of 8a0c43c8 with one bucket are upgraded one by one, and every time stays restorable" {
-	local host earliest table
+begin_three_hosts() {
 	need_release 8a0c43c8
 	bucket_start
 	choose_net
@@ -221,28 +220,30 @@ restart_host() { # HOST DIR
 	history_begin
 	history_create bank on
 	history_create audit on
+	history_create short on
 	ddb create busy --key id
 	ddb recovery busy on
 	keep_writing 3>&- &
 	WRITER=$!
 	write_through_all
-	earliest=$(recovery_of bank .EarliestRestorableDateTime)
+	EARLIEST=$(recovery_of bank .EarliestRestorableDateTime)
+}
 
-	for host in c b a; do
-		restart_host $host "$NEW"
-		write_through_all
-	done
-	PATH=$NEW:$PATH
-	wait_for ddb upgrade finish
-	write_through_all
+# Each version prunes what the other one has written, and has left.
+prune_with_both() { # NEW-HOST OLD-HOST
+	DDB_HOME=$TEMP/$1 with "$NEW" history_prune
+	DDB_HOME=$TEMP/$2 with "$OLD" history_prune
+}
+
+has_lost_nothing() {
+	local table
 	touch "$TEMP/stop"
 	wait "$WRITER"
-
 	assert_no_output ddb-archive list --gaps
-	for table in bank audit busy; do
+	for table in bank audit short busy; do
 		recovery_of $table '.Gaps == null'
 	done
-	assert_equal "$(recovery_of bank .EarliestRestorableDateTime)" "$earliest"
+	assert_equal "$(recovery_of bank .EarliestRestorableDateTime)" "$EARLIEST"
 	DDB_HOME=$TEMP/b history_check
 	ddb-archive restore busy --print | jq -r .id.S | sort >"$TEMP/restored"
 	assert [ -s "$TEMP/acknowledged" ]
@@ -250,4 +251,39 @@ restart_host() { # HOST DIR
 	ddb-archive verify
 	assert_equal "$(timelines | wc -l)" 1
 	wait_for ddb status
+}
+
+@test "three hosts of 8a0c43c8 with one bucket are upgraded one by one, and every time stays restorable" {
+	local host
+	begin_three_hosts
+	for host in c b a; do
+		restart_host $host "$NEW"
+		write_through_all
+		[ $host != c ] || prune_with_both c a
+	done
+	refute has_output -F /commit/ bucket_repo list
+	PATH=$NEW:$PATH
+	wait_for ddb upgrade finish
+	write_through_all
+	has_output -F /commit/ bucket_repo list
+	history_prune
+	has_lost_nothing
+}
+
+@test "three hosts of 8a0c43c8 with one bucket are upgraded and rolled back one by one, and that version restores every time" {
+	local host
+	begin_three_hosts
+	for host in c b a; do
+		restart_host $host "$NEW"
+	done
+	with "$NEW" write_through_all
+	with "$NEW" history_create late on
+	with "$NEW" history_time late
+	with "$NEW" history_drop
+	for host in a b c; do
+		restart_host $host "$OLD"
+		write_through_all
+		[ $host != a ] || prune_with_both c a
+	done
+	has_lost_nothing
 }
