@@ -176,7 +176,9 @@ class Operator:
             self.drop(table)
 
     def step_split(self):
-        split = self.run("ddb", "split", self.any_table().name, "--at", self.unique("cut"))
+        split = self.run("ddb", "split", self.any_table().name, "--at", self.unique("cut"), allowed=(0, 1))
+        # No partition begins at a key whose hash begins with a zero byte.
+        require(split.code == 0 or "cannot be split at this key" in split.err, "the split has failed")
         self.counts["splits"] += split.code == 0
 
     # --- backups and restores ---
