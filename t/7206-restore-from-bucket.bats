@@ -55,7 +55,7 @@ has_items() { # TABLE NUMBER
 	local n restore
 	begin
 	ddb-archive push tab
-	for n in {1..40}; do
+	for n in {1..80}; do # more than a reader fetches at first
 		ddb put tab "{\"id\":\"a\",\"n\":$n}"
 		ddb-archive push tab
 	done
@@ -72,5 +72,5 @@ has_items() { # TABLE NUMBER
 	kill -CONT "$restore"
 	wait "$restore"
 	bucket_saw 'commit'
-	assert_equal "$(jq -r .n.N "$TEMP/items" | sort -n | xargs)" "$(echo {1..40})"
+	assert_equal "$(jq -r .n.N "$TEMP/items" | sort -n | xargs)" "$(echo {1..80})"
 }
