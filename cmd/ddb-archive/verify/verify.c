@@ -363,6 +363,18 @@ static int report_folder(struct archive *own, struct verify *v, const char *fold
 	return code;
 }
 
+/* An intact folder of format 1 may have no heartbeat either, but it still has the records of its backups. */
+static bool has_lost_manifest(struct archive *view)
+{
+	struct records backups = { .n = 0 };
+	struct folder_info info;
+	bool has = folder_info(view, &info) == 0 && info.head.serial == 0 && info.head.heartbeat.serial == 0 &&
+	           backup_list(view, &backups) == 0 && backups.n == 0;
+
+	records_fini(&backups);
+	return has;
+}
+
 /*
  * Nothing commits in the folder of a lost cluster, so a rule that expires objects by age takes its manifest, too.  Its
  * backups then just vanish from the listings.  The folder may also have stayed behind in another repository, which is
@@ -372,12 +384,11 @@ static int check_presence(struct archive *own, struct archive *view, struct veri
 {
 	bool was_needed = rows_get(own, NULL, NEEDED_KEY, view->id) == 0;
 	struct records backups;
-	struct folder_info info;
 	int code;
 
 	if (!is_readable)
 		return was_needed ? report_folder(own, v, view->id, "a readable manifest") : 0;
-	if (folder_info(view, &info) == 0 && info.head.serial == 0 && info.head.heartbeat.serial == 0 && was_needed)
+	if (was_needed && has_lost_manifest(view))
 		return report_folder(own, v, view->id, "its manifest");
 	code = list_backups(view, view->id, &backups);
 	if (code == 0 && !v->only_reads && was_needed != (backups.n > 0))
