@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "folder/branch.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "format/predecessor.h"
@@ -339,17 +340,20 @@ static bool continues(const struct chain *c, const struct chain *now)
 	return now->whole == c->whole || (now->whole == c->stored.whole && now->next == c->stored.next);
 }
 
-/* prune may have deleted an upload of format 1 at any time, unless the conversion has made a row of it. */
-static int check_upload(struct archive *a, struct manifest_row row, uint64_t swept)
+/*
+ * prune may have deleted an upload of format 1 at any time, unless the conversion has made a row of it.  An upload of
+ * an earlier branch may have vanished with its commits.
+ */
+static int check_upload(struct archive *a, struct manifest_row row, const struct manifest_head *head)
 {
-	uint64_t serial = 0;
+	uint64_t serial = 0, oldest = MAX(head->swept, head->serial >> BRANCH_BITS << BRANCH_BITS);
 	int code = 0;
 
 	if (row.object == NULL)
 		return 0;
 	if (!upload_parse(row.object, &serial))
 		code = rows_get(a, NULL, "%s", row.key);
-	return code == DDB_EXIT_NEGATIVE || serial < swept ? CHAIN_OUTDATED : code;
+	return code == DDB_EXIT_NEGATIVE || serial < oldest ? CHAIN_OUTDATED : code;
 }
 
 int chain_check(struct archive *a, struct chain *c, bool changes_periods)
@@ -362,7 +366,7 @@ int chain_check(struct archive *a, struct chain *c, bool changes_periods)
 	if (code != 0 || (folder.is_legacy && !changes_periods && c->snapshot == c->stored.snapshot))
 		return code;
 	for (size_t i = 0; i < c->staged.n && code == 0 && !folder.is_legacy; i++)
-		code = check_upload(a, row_list_at(&c->staged, i), folder.head.swept);
+		code = check_upload(a, row_list_at(&c->staged, i), &folder.head);
 	if (code != 0)
 		return code;
 	code = load_end(a, c, &now);

@@ -238,6 +238,25 @@ TEST(of_two_first_pushes_the_later_commit_continues_the_earlier_one)
 	stop(&p);
 }
 
+TEST(an_upload_from_before_the_archive_vanished_is_not_entered)
+{
+	struct push p;
+
+	start_unarchived(&p);
+	bench.home = bench_dir;
+	CHECK_INT(folder_commit(&bench, NULL, NULL), 0);
+	busy = true;
+	CHECK_INT(push_stage(&bench, &p), 0);
+	busy = false;
+	CHECK(in_folder("rm -r commit t") == 0 && folder_refresh(&bench) == 0);
+	CHECK(folder_commit(&bench, NULL, NULL) == 0 && folder_commit(&bench, NULL, NULL) == 0);
+	CHECK_INT(push_commit(&bench, &p, NULL, NULL), CHAIN_OUTDATED);
+	push_at(&p, NOW + 2000);
+	CHECK(row_of_table()->floor > 0);
+	bench.home = NULL;
+	stop(&p);
+}
+
 static void split_off_child(void)
 {
 	uint64_t time = append(&fake[0], 0);
@@ -312,6 +331,7 @@ TEST(a_child_begins_no_chain_of_its_own_once_its_parent_is_restorable)
 }
 
 CHECK_MAIN(bench.cluster.level = FORMAT_LEVEL_MANIFEST;
+	X(an_upload_from_before_the_archive_vanished_is_not_entered)
 	X(the_gap_of_a_parent_lasts_until_its_child_has_a_snapshot)
 	X(a_process_that_does_not_know_a_child_does_not_close_its_gap)
 	X(a_child_begins_no_chain_of_its_own_once_its_parent_is_restorable)
