@@ -187,9 +187,19 @@ static bool load_last_plain(struct archive *a, struct folder_state *s)
 	return s->lacks_key;
 }
 
+static bool load_own_copy(struct archive *a, uint64_t serial, struct folder_state *s)
+{
+	struct buf stored = { 0 };
+	bool is_loaded = folder_serial(last_commit_load(a, &stored)) == serial &&
+	                 open_commit(a, serial, buf_view(&stored), s) == REPO_OK;
+
+	buf_fini(&stored);
+	return is_loaded;
+}
+
 /*
- * stored: the home's copy of this commit, or empty.  If the commit is damaged, an older one stands in for it.  The
- * heartbeat must still be that of the newest, because a rival may have written it.
+ * stored: the home's copy of this commit, or empty.  If the commit is damaged, the home's copy stands in for it, or else
+ * an older commit.  The heartbeat must still be that of the newest, because a rival may have written it.
  */
 static enum repo_result load_newest(struct archive *a, uint64_t serial, struct buf *stored, struct folder_state *s)
 {
@@ -219,6 +229,8 @@ static enum repo_result load_newest(struct archive *a, uint64_t serial, struct b
 		buf_clear(stored);
 		return load_newest(a, s->newest, stored, s);
 	}
+	if (load_own_copy(a, serial, s))
+		return REPO_OK;
 	log_warn("%s; using an earlier commit of the manifest", repo_why(a->repo));
 	older = load_older(a, serial, s);
 	if (r == REPO_DAMAGED)

@@ -316,6 +316,23 @@ TEST(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
 	}
 }
 
+TEST(the_homes_copy_stands_in_for_a_newest_commit_that_is_truncated)
+{
+	struct archive a, later;
+
+	bench_open();
+	a = process_begin(LEVEL);
+	later = process_begin(LEVEL);
+	a.home = later.home = bench_dir;
+	CHECK(put_number(&a, "k/a", 1) == 0 && put_number(&a, "k/b", 1) == 0);
+	CHECK_INT(in_folder("truncate -s 50 commit/$(ls commit | head -n 1)"), 0);
+	CHECK(put_number(&later, "k/c", 1) == 0 && last_commit_lost_at(&later) == 0);
+	CHECK_STR(keys_of(LEVEL, "k/"), "a b c");
+	process_end(&a);
+	process_end(&later);
+	bench_close();
+}
+
 /* A replica that ignores deletions has the commits of both. */
 TEST(the_commits_after_a_loss_come_after_the_lost_ones_and_hide_none_of_them)
 {
@@ -487,5 +504,6 @@ CHECK_MAIN(X(without_the_first_key_another_timeline_reads_the_last_plain_commit_
            X(a_reader_whose_pages_were_pruned_goes_on_in_the_newest_manifest)
            X(an_upload_counts_only_once_it_is_entered_and_not_after_prune_may_have_deleted_it)
            X(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
+           X(the_homes_copy_stands_in_for_a_newest_commit_that_is_truncated)
            X(the_commits_after_a_loss_come_after_the_lost_ones_and_hide_none_of_them)
            X(the_manifest_is_encrypted_with_the_first_key_and_keeps_that_until_it_is_told))
