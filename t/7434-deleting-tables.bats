@@ -158,6 +158,15 @@ write_until_rejected() { # PREFIX
 	refute status_says DELETING
 }
 
+@test "deleting: --abandon works although the repository cannot be opened" {
+	cluster_start --replicas 1
+	begin
+	wait_for break_archive
+	delete_table
+	ddb-archive backup --abandon tab
+	wait_for is_gone
+}
+
 # bats test_tags=long
 @test "deleting: DeleteTable returns while the bucket hangs, and --abandon deletes the table" {
 	bucket_start

@@ -366,7 +366,8 @@ int cmd_backup(int argc, char **argv)
 		opt_fail(&usage, "give a table, or the id of a backup with --record");
 	if (abandon && (wanted != NULL || name != NULL))
 		opt_fail(&usage, "--abandon takes only a table");
-	code = abandon ? timeline_open(&a, &o) : timeline_enter(&a, &o); /* the way out needs no repository */
+	o.lacks_repo = abandon; /* this is the way out when the repository is unusable */
+	code = abandon ? archive_open(&a, &o) : timeline_enter(&a, &o);
 	if (code == 0 && abandon) {
 		code = abandon_jobs(&a, argv[i]);
 	} else if (code == 0) {

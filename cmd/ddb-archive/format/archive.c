@@ -207,7 +207,7 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	a->shared = shared_new();
 	a->bounds = &a->shared->bounds;
 	a->folders = folder_set_new();
-	return open_repo(a, o);
+	return o->lacks_repo ? 0 : open_repo(a, o);
 }
 
 static void shared_free(struct archive_shared *s)

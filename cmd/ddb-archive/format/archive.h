@@ -18,6 +18,7 @@ struct archive_options {
 	const char *home, *repo, *endpoint, *region, *profile, *cacert, *key_file, *role, *sse, *sse_kms_key;
 	bool path_style, quiet, verbose;
 	bool only_probes; /* it puts only fixed bytes, so it needs no key on a host that encrypts */
+	bool lacks_repo;  /* the command only asks the cluster, so `repo` stays NULL */
 	uint64_t bytes_per_s;
 	uint64_t retry_ms; /* 0: the repository's default */
 };
