@@ -346,8 +346,10 @@ begins_after() { # TIME
 	part=$(cd "$DDB_HOME/away" && find . -name '00000000*' -path '*/snap/*/*' | head -n 1)
 	rsync -a --exclude "${part##*/}" "$DDB_HOME/away/" "$DDB_HOME/archive/"
 	run -3 ddb-archive mend
-	assert_output --partial "${part##*/} is missing or damaged; complete the copy"
+	assert_output --partial "${part##*/} is missing or damaged; the folder"
 	rm "$DDB_HOME"/archive-state/vanished-*
+	run -1 ddb-archive verify
+	wait_for eval 'ddb status -q 2>&1 | grep "also has an archive that had vanished"'
 	run -0 ddb-archive prune
 	assert_output --partial 'no objects are deleted'
 	restores "$new" 3

@@ -154,3 +154,25 @@ first_life() {
 	ddb-archive recover --to-time "$TIME"
 	assert_equal "$(contents)" kept=1
 }
+
+@test "recover: a table that only a vanished archive has is reported, and comes back after a take-over and mend" {
+	local old
+	new_cluster lost
+	fill cold 1
+	old=$(basename "$(dirname "$TEMP"/repo/*/commit)")
+	ddb down
+	mv "$TEMP/repo/$old" "$TEMP/away"
+	DDB_HOME_WANTED=$TEMP/lost cluster_start
+	fill warm 2
+	ddb down
+	cp -a "$TEMP/away/." "$TEMP/repo/$old"
+
+	new_cluster new
+	run -3 ddb-archive recover
+	assert_output --partial 'also has an archive that had vanished'
+	assert_equal "$(contents)" warm=2
+	ddb-archive take-over --force --cluster "$old"
+	ddb-archive mend
+	ddb-archive recover cold
+	assert_equal "$(contents)" 'cold=1 warm=2'
+}

@@ -11,7 +11,9 @@
 #include "folder/folder.h"
 #include "folder/reunion.h"
 #include "format/findings.h"
+#include "format/predecessor.h"
 #include "run/reporter.h"
+#include "timeline/succession.h"
 #include "timeline/timeline.h"
 #include "verify/alarms.h"
 #include "verify/mend.h"
@@ -77,15 +79,20 @@ static void record_result(struct archive *a)
 	free(sum.text);
 }
 
-/* The agent's check counts although a copy is still under way, so it only reports that. */
+/* A copy that is still under way does not fail the agent's check, which reports it as a finding. */
 static int reunite(struct mending *m)
 {
+	struct predecessor_walk w = predecessor_walk_begin(&m->a);
 	int code = reunion_run(&m->a);
 
-	if (code != DDB_EXIT_INCOMPLETE || m->interval_ms == 0)
-		return code;
-	archive_event(&m->a, bytes_str(m->a.why));
-	return 0;
+	while (code == 0 && predecessor_walk_next(&w)) {
+		enum succession_state state;
+
+		if (succession_state(&m->a, w.view.id, &state) == 0 && state == SUCCESSION_TAKEN)
+			code = reunion_run(&w.view);
+	}
+	predecessor_walk_end(&w);
+	return code == DDB_EXIT_INCOMPLETE && m->interval_ms > 0 ? 0 : code;
 }
 
 /* Neither a lost branch nor a predecessor that cannot be read may keep the own tables from being repaired. */

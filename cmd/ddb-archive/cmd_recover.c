@@ -241,6 +241,11 @@ static const char *recover_table(struct recover *r, struct recover_plan_table *s
 		r->plan.incomplete |= !is_whole || s->partial;
 		if (code == 0)
 			return is_whole && !s->partial ? "recovered" : "recovered in part";
+		if (code == DDB_EXIT_NEGATIVE)
+			log_err("table %s is left out; if an object is damaged, `ddb-archive verify --cluster %s` "
+			        "shows "
+			        "the lost times, and --to-time recovers the table to an earlier one",
+			        s->as, s->cluster);
 	}
 	r->plan.incomplete = true;
 	return leave_out(s, "left out");

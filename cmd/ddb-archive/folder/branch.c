@@ -6,6 +6,7 @@
 #include "folder/commit.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
+#include "format/predecessor.h"
 #include "item/item.h"
 
 static uint64_t branch_of(uint64_t serial)
@@ -58,4 +59,13 @@ int branch_find_lost(struct archive *a, uint64_t *serial)
 	}
 	free(l.v);
 	return code;
+}
+
+char *branch_explain_lost(const struct archive *a, uint64_t serial)
+{
+	return mem_fmt("the folder %s also has an archive that had vanished, whose backups and tables are not in use; "
+	               "to add them, complete its copy and run `ddb-archive mend`%s; to give them up, delete the "
+	               "objects %s/" COMMIT_DIR "%08" PRIx64 "*",
+	               a->id, predecessor_is_view(a) ? " after `ddb-archive take-over`" : "", a->id,
+	               branch_of(~serial));
 }

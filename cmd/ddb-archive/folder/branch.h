@@ -27,5 +27,7 @@ void branch_number_commit(struct manifest *m, uint64_t newest, uint64_t lost);
  * branch.  *serial = 0: there is none.  Returns 0, or an exit code after logging why.
  */
 int branch_find_lost(struct archive *a, uint64_t *serial);
+/* What an operator can do about that commit.  The caller frees the text. */
+char *branch_explain_lost(const struct archive *a, uint64_t serial);
 
 #endif

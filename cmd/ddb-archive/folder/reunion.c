@@ -73,12 +73,11 @@ static enum repo_result read_rows(struct archive *a, struct lost_branch *b)
 
 static int fail_incomplete(struct archive *a, const struct lost_branch *b, const char *missing)
 {
-	return archive_error(a, DDB_EXIT_INCOMPLETE,
-	                     "the archive that had vanished is back only in part, so its backups are not listed, and "
-	                     "prune deletes no objects: %s is missing or damaged; complete the copy and run "
-	                     "`ddb-archive mend`, or give it up by deleting the objects %s/" COMMIT_DIR "%08" PRIx32
-	                     "*",
-	                     missing, a->id, (uint32_t)(~b->serial >> BRANCH_BITS));
+	char *advice = branch_explain_lost(a, b->serial);
+
+	archive_error(a, DDB_EXIT_INCOMPLETE, "%s is missing or damaged; %s", missing, advice);
+	free(advice);
+	return DDB_EXIT_INCOMPLETE;
 }
 
 /* The row of a segment from format 1 has no head, but that of a log's last one must tell where the log ends. */
@@ -317,7 +316,8 @@ int reunion_run(struct archive *a)
 		row_list_fini(&b.rows);
 		if (code != 0)
 			return code;
-		archive_event(a, BYTES_LIT("the archive that had vanished is back, with its backups and its times"));
+		archive_event(a, BYTES_LIT("the archive that had vanished is back, with its backups and its times; "
+		                           "the notice of its loss can be deleted"));
 	}
 	return code;
 }

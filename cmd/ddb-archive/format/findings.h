@@ -17,7 +17,7 @@
 
 /* These take the place of a table. */
 #define FINDINGS_OTHER 0                 /* the objects that belong to no table */
-#define FINDINGS_FOLDER (UINT64_MAX - 1) /* the manifest of a predecessor is missing or unreadable */
+#define FINDINGS_FOLDER (UINT64_MAX - 1) /* a manifest is missing or unreadable, or lacks a lost branch */
 #define FINDINGS_PAGES UINT64_MAX        /* pages were given up, which no later check of the folder could tell */
 
 struct finding {

@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "data/attr.h"
+#include "folder/branch.h"
 #include "folder/commit.h"
 #include "folder/folder.h"
 #include "folder/upload.h"
@@ -50,6 +51,19 @@ static int check_commits(struct recover_copy *c, const struct folder_info *info)
 	return r == REPO_OK ? 0 : archive_failed(&c->a, c->a.id, r);
 }
 
+static int check_branches(struct recover_copy *c)
+{
+	uint64_t lost;
+	int code = branch_find_lost(&c->a, &lost);
+	char *text = lost > 0 ? branch_explain_lost(&c->a, lost) : NULL;
+
+	c->has_lost_branch = lost > 0;
+	if (text != NULL)
+		log_err("%s; after mend, recover the missing tables by name", text);
+	free(text);
+	return code;
+}
+
 /*
  * Move to the newest commit up to `serial` whose pages are there.  DDB_EXIT_NEGATIVE, without logging: there is none.
  */
@@ -79,8 +93,10 @@ int recover_copy_open(struct recover_copy *c, const struct archive *a)
 	c->is_legacy = info.is_legacy;
 	if (code == 0 && (code = list_folder(c)) == 0)
 		code = check_commits(c, &info);
-	if (code != 0 || c->is_legacy || folder_has_pages(&c->a, &c->listed.objects))
+	if (code != 0 || c->is_legacy)
 		return code;
+	if (folder_has_pages(&c->a, &c->listed.objects))
+		return check_branches(c);
 	c->is_behind = true;
 	code = go_back(c, info.head.serial - 1, &c->base);
 	log_err("the archive %s is incomplete: pages of its newest manifest are missing, %s", a->id,
@@ -242,7 +258,7 @@ int recover_copy_fit(struct recover_copy *c, struct recover_plan *p)
 	bool is_settled = false;
 	int code = 0;
 
-	p->incomplete |= c->is_behind;
+	p->incomplete |= c->is_behind || c->has_lost_branch;
 	while (code == 0 && !is_settled) {
 		recover_plan_make(p);
 		if (c->is_legacy)

@@ -17,7 +17,8 @@ struct recover_copy { /* of one folder */
 	uint64_t access;      /* the version of the newest access object */
 	uint64_t missing_key; /* of an object that the table being checked needs; KEYRING_NONE: none */
 	bool is_legacy;
-	bool is_behind; /* a commit after the base is damaged or missing, or lacks pages; that has been logged */
+	bool is_behind;       /* a commit after the base is damaged or missing, or lacks pages; that has been logged */
+	bool has_lost_branch; /* likewise: the manifest lacks commits that the folder has (folder/branch.h) */
 };
 
 /* List the folder a->id, and move to its base.  Call recover_copy_close in either case. */

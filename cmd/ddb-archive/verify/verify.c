@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "folder/branch.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "folder/upload.h"
@@ -21,6 +22,7 @@
 #include "verify/verdict.h"
 
 #define NEEDED_KEY "state/needs-%s" /* the cluster has listed backups of this predecessor */
+#define LACKS "the folder %s lacks %s, so backups and tables may be missing from it"
 #define ATTEMPTS_MAX 10
 #define EVENTS_MAX 10 /* of one check */
 
@@ -42,6 +44,32 @@ static void report_unless_acknowledged(struct verify *v, const struct finding *f
 	v->findings += !f->acknowledged;
 	if (!f->acknowledged && !v->is_silent)
 		log_err("verify: %.*s", BYTES_ARG(f->text));
+}
+
+/* Takes ownership of the text.  NULL withdraws the finding. */
+static int report_folder(struct archive *own, struct verify *v, const char *folder, char *text)
+{
+	struct finding old, now = { .table = FINDINGS_FOLDER };
+	int code = findings_get(own, folder, FINDINGS_FOLDER, &old);
+
+	if (text != NULL)
+		buf_str(&now.text, text);
+	now.acknowledged = text == NULL || (old.text.n > 0 && old.acknowledged);
+	report_unless_acknowledged(v, &now);
+	if (code == 0 && !v->only_reads)
+		v->is_unrecorded |= findings_replace(own, &old, &now) != 0;
+	findings_fini(&old);
+	findings_fini(&now);
+	free(text);
+	return code;
+}
+
+static int report_lost_branch(struct archive *own, struct archive *of, struct verify *v)
+{
+	uint64_t lost;
+	int code = branch_find_lost(of, &lost);
+
+	return code == 0 ? report_folder(own, v, of->id, lost > 0 ? branch_explain_lost(of, lost) : NULL) : code;
 }
 
 static int renew_pages(struct archive *a, void *arg)
@@ -74,7 +102,7 @@ static int check_manifest(struct check *c)
 	code = findings_get(&c->own, c->of.id, FINDINGS_PAGES, &pages);
 	report_unless_acknowledged(c->v, &pages);
 	findings_fini(&pages);
-	return code;
+	return code == 0 && !predecessor_is_view(&c->of) ? report_lost_branch(&c->own, &c->of, c->v) : code;
 }
 
 /* --- what to check ------------------------------------------------------------------------------------------------ */
@@ -345,24 +373,6 @@ int verify_folder(struct archive *a, struct verify *v)
 	return code;
 }
 
-/* Once the folder is back, `lacks` is NULL. */
-static int report_folder(struct archive *own, struct verify *v, const char *folder, const char *lacks)
-{
-	struct finding old, now = { .table = FINDINGS_FOLDER };
-	int code = findings_get(own, folder, FINDINGS_FOLDER, &old);
-
-	if (lacks != NULL)
-		buf_fmt(&now.text, "the folder %s lacks %s, so backups and tables may be missing from it", folder,
-		        lacks);
-	now.acknowledged = lacks == NULL || (old.text.n > 0 && old.acknowledged);
-	report_unless_acknowledged(v, &now);
-	if (code == 0 && !v->only_reads)
-		v->is_unrecorded |= findings_replace(own, &old, &now) != 0;
-	findings_fini(&old);
-	findings_fini(&now);
-	return code;
-}
-
 /* An intact folder of format 1 may have no heartbeat either, but it still has the records of its backups. */
 static bool has_lost_manifest(struct archive *view)
 {
@@ -387,15 +397,16 @@ static int check_presence(struct archive *own, struct archive *view, struct veri
 	int code;
 
 	if (!is_readable)
-		return was_needed ? report_folder(own, v, view->id, "a readable manifest") : 0;
+		return was_needed ? report_folder(own, v, view->id, mem_fmt(LACKS, view->id, "a readable manifest"))
+		                  : 0;
 	if (was_needed && has_lost_manifest(view))
-		return report_folder(own, v, view->id, "its manifest");
+		return report_folder(own, v, view->id, mem_fmt(LACKS, view->id, "its manifest"));
 	code = list_backups(view, view->id, &backups);
 	if (code == 0 && !v->only_reads && was_needed != (backups.n > 0))
 		v->is_unrecorded |= (was_needed ? rows_delete(own, NEEDED_KEY, view->id)
 		                                : rows_put_head(own, ITEM_EMPTY, NEEDED_KEY, view->id)) != 0;
 	records_fini(&backups);
-	return code == 0 ? report_folder(own, v, view->id, NULL) : code;
+	return code == 0 ? report_lost_branch(own, view, v) : code;
 }
 
 /* The owner of an inherited folder may have changed to a key that this cluster will never have. */
