@@ -401,8 +401,7 @@ static void commit_waiting(struct archive *a, struct folder *f)
 	r = commit_edits(&c);
 	code = r == REPO_OK ? 0 : archive_failed(a, FOLDER_MANIFEST, r);
 	f->is_full = r == REPO_FULL;
-	if (c.attempt.drawn != 0)
-		note_storing(&c, 0);
+	note_storing(&c, 0); /* also the value of a process that has died */
 	if (c.turn >= 0)
 		close(c.turn);
 
