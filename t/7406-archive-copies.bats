@@ -26,8 +26,10 @@ two_states() { # [OPTION...]
 	new_cluster a "$TEMP/repo" "$@"
 	for table in east west; do
 		ddb create $table --key id
+		ddb put $table '{"id":"0"}' # an empty snapshot would need no object
 		ddb recovery $table on
 		ddb-archive push $table
+		ddb del $table 0
 	done
 	put_both 1
 	ddb user create alice
