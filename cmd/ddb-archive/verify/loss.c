@@ -153,12 +153,16 @@ int loss_include_locked_times(struct loss *l, struct bytes partition, uint64_t *
 	return code == DDB_EXIT_UNAVAILABLE ? code : 0;
 }
 
-static uint64_t next_snapshot(const struct inventory_group *g, uint64_t time)
+/* After a gap a child may rely on a snapshot of its parent. */
+static uint64_t next_snapshot(const struct loss *l, const struct inventory_group *g, uint64_t time)
 {
+	const struct coverage_range *gap = coverage_range_at(&l->i->coverage, COVERAGE_GAP, time + 1);
+	uint64_t gap_end = gap != NULL ? gap->to : COVERAGE_OPEN;
+
 	for (size_t k = 0; k < g->snapshots; k++)
 		if (g->snapshot[k].is_complete && g->snapshot[k].time > time)
-			return g->snapshot[k].time;
-	return COVERAGE_OPEN;
+			return MIN(g->snapshot[k].time, gap_end);
+	return gap_end;
 }
 
 /*
@@ -190,7 +194,7 @@ static int check_period(struct loss *l, const struct inventory_group *g, struct 
 		if (lost.to > 0 && lost.from != time)
 			coverage_exclude(out, &lost);
 		if (lost.to == 0 || lost.from != time)
-			lost.to = time < period.to ? time + 1 : next_snapshot(g, time);
+			lost.to = time < period.to ? time + 1 : next_snapshot(l, g, time);
 		lost.from = first - 1;
 		memcpy(lost.why, l->why, sizeof lost.why);
 	}

@@ -301,6 +301,10 @@ TEST(the_loss_of_a_child_ends_at_the_next_snapshot_of_its_parent)
 	bench_spoil(PART(1), true);
 	CHECK(check(NONE) > 0);
 	CHECK_STR(lost_times(), "499-6500 499-6500 ");
+	put_coverage((struct coverage){ .floor = 500, .time = 16000, .slots = 13 + 16, .ranges = 1,
+	                                .range = &(struct coverage_range){ COVERAGE_GAP, 3000, 6500, .acknowledged = true } });
+	CHECK(check(NONE) > 0);
+	CHECK_STR(lost_times(), "499-6500 499-6500 ");
 	bench_close();
 }
 
