@@ -76,7 +76,7 @@ static enum repo_result apply_put(struct storage *s, const struct object *o, enu
 	}
 	world_say("[%d] PUT %s, %zu bytes", running_pid(), o->name, o->data.n);
 	world.hash = dice_hash(dice_hash(world.hash, o->name, strlen(o->name)), &world.now, sizeof world.now);
-	world.count.commits += is_commit;
+	world.count.commits += is_commit && s == &world.bucket;
 	world.count.pages += strstr(o->name, "/page/") != NULL;
 	world.count.merges += world.running != NULL && world.running->within > 0 && strstr(o->name, "/log/") != NULL;
 	storage_put(s, o);
