@@ -71,6 +71,8 @@ TEST(without_earlier_commits_the_newest_rows_serve_for_an_earlier_time)
 	bench_spoil(LOG_KEY(2), true);
 	CHECK_STR(recovered(), "a=12000 incomplete");
 	bench_spoil(LOG_KEY(0), true);
+	CHECK_STR(recovered(), "incomplete"); /* the empty table, from before the first write */
+	put_coverage((struct coverage){ .floor = 1000, .time = 3 * ROUND * 1000, .followed = true });
 	CHECK_STR(recovered(), "nothing incomplete");
 	bench_close();
 }
