@@ -113,10 +113,8 @@ static void warn_of_intact_tables(const struct recover_plan *p)
 		}
 	if (tables > 0)
 		log_err("intact tables go back to the earlier time, too, so that transactions across tables stay "
-		        "atomic "
-		        "(%zu in all, %zu with a later backup); to keep their later writes, give --apart, after "
-		        "dropping "
-		        "any that are already recovered",
+		        "atomic (%zu in all, %zu with a later backup); to keep their later writes, give --apart, after "
+		        "dropping any that are already recovered",
 		        tables, with_backups);
 }
 
@@ -243,8 +241,7 @@ static const char *recover_table(struct recover *r, struct recover_plan_table *s
 			return is_whole && !s->partial ? "recovered" : "recovered in part";
 		if (code == DDB_EXIT_NEGATIVE)
 			log_err("table %s is left out; if an object is damaged, `ddb-archive verify --cluster %s` "
-			        "shows "
-			        "the lost times, and --to-time recovers the table to an earlier one",
+			        "shows the lost times, and --to-time recovers the table to an earlier one",
 			        s->as, s->cluster);
 	}
 	r->plan.incomplete = true;

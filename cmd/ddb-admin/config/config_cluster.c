@@ -295,8 +295,7 @@ static int allow_sse(const struct config_edit *e)
 
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("nothing was changed: earlier versions cannot start with sse, so it needs format level %u; "
-		        "with "
-		        "all nodes up, run `ddb upgrade finish` first",
+		        "with all nodes up, run `ddb upgrade finish` first",
 		        FORMAT_LEVEL_ARCHIVE_SSE);
 	cluster_fini(&now);
 	return code == DDB_EXIT_NEGATIVE ? DDB_EXIT_REFUSED : code;

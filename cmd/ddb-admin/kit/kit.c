@@ -173,8 +173,7 @@ static int compose_kit(struct kit_job *j)
 	if (!kit_text_merge(&j->saved, &j->given, j->drop_unused) ||
 	    !kit_text_merge(&j->saved, &j->merged, j->drop_unused)) {
 		log_err("the kit would have more than %d keys of one kind; keep the earlier kit and save a separate "
-		        "one, "
-		        "or give --drop-unused",
+		        "one, or give --drop-unused",
 		        KEY_LIST_KEYS_MAX);
 		return DDB_EXIT_USAGE;
 	}

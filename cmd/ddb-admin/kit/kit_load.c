@@ -61,8 +61,7 @@ static int merge_archive_keys(struct config_edit *e, const struct kit *k)
 	                   key_list_add(&keys, buf_view(shared_first ? &file : &shared)) &&
 	                   key_list_add(&keys, buf_view(&k->part[KIT_ARCHIVE_KEYS])))) {
 		log_err("the archive would have more than %d keys; remove unused ones with `ddb-archive key --remove`, "
-		        "or "
-		        "load a copy of the kit that has fewer",
+		        "or load a copy of the kit that has fewer",
 		        KEY_LIST_KEYS_MAX);
 		code = DDB_EXIT_USAGE;
 	}

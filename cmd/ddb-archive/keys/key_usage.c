@@ -158,8 +158,7 @@ int key_usage_count(struct archive *a, struct cron *cron, struct key_usage *out)
 	*out = (struct key_usage){ .began = 0 };
 	if (key_usage_awaits_adoption(a)) {
 		log_err("the objects cannot be counted yet: after a rescue or a fork the cluster has not adopted its "
-		        "old archive; that "
-		        "happens once it runs, so see `ddb status`, and try again");
+		        "old archive; that happens once it runs, so see `ddb status`, and try again");
 		return DDB_EXIT_BUSY;
 	}
 	code = cron_begin_count(cron);

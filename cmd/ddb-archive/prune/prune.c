@@ -283,8 +283,8 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 			code = make_room(&p, prune_apply);
 		if (folder_is_full(a))
 			log_err("prune: the repository is still full, so the manifest may name objects that are "
-			        "deleted; "
-			        "raise its quota, shorten --keep-within or add --delete-backup, and run prune again");
+			        "deleted; raise its quota, shorten --keep-within or add --delete-backup, and run prune "
+			        "again");
 	}
 	left = report_leftovers(&p, a);
 	free(p.folder);

@@ -340,8 +340,7 @@ static enum repo_result check_unencrypted(struct repo *r)
 
 	return encrypted ? repo_fail(r, REPO_NO_KEY,
 	                             "the archive is encrypted, and there is no key file; add its keys with "
-	                             "`ddb-archive key --add FILE`, "
-	                             "or make a new one with `ddb-archive key`")
+	                             "`ddb-archive key --add FILE`, or make a new one with `ddb-archive key`")
 	                 : result;
 }
 

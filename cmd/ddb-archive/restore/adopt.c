@@ -205,9 +205,8 @@ static void warn_of_cluster(struct archive *own, struct archive *old, const char
 		log_warn("this cluster has another archive, so %zu backup%s and the earlier times of cluster %s stay "
 		         "behind in %s.  To use them here, copy the folder %s from there into this cluster's archive.  "
 		         "Or make that this cluster's archive with `ddb config set archive`, and then run "
-		         "`ddb-archive adopt --cluster %s`.  "
-		         "Or restore one table: ddb-archive restore --repo %s --cluster %s --to-time TIME --as NAME "
-		         "TABLE",
+		         "`ddb-archive adopt --cluster %s`.  Or restore one table: ddb-archive restore --repo %s "
+		         "--cluster %s --to-time TIME --as NAME TABLE",
 		         backups.n, backups.n == 1 ? "" : "s", old->id, repo, old->id, old->id, repo, old->id);
 	else if (found == REPO_NO_KEY)
 		log_warn("this cluster lacks the key for the backups and earlier times of cluster %s; give that "
@@ -224,8 +223,7 @@ void adopt_warn(struct archive *own, struct archive *old, const char *repo)
 
 	if (own->repo_hash == 0 && here_lacks_some(own->home, &own->cluster)) {
 		log_warn("this cluster has no archive, so the backups and earlier times of cluster %s stay behind in "
-		         "%s.  "
-		         "To use them, make that this cluster's archive, and run: ddb-archive adopt --cluster %s",
+		         "%s.  To use them, make that this cluster's archive, and run: ddb-archive adopt --cluster %s",
 		         old->id, repo, old->id);
 		return;
 	}

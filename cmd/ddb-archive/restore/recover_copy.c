@@ -217,8 +217,7 @@ static int check_table(struct recover_copy *c, struct recover_plan *p, struct re
 			        s->name, c->missing_key);
 		else
 			log_err("table %s: the archive %s is incomplete: objects that its newest manifest names are "
-			        "missing; "
-			        "looking for an earlier state that is complete",
+			        "missing; looking for an earlier state that is complete",
 			        s->name, c->a.id);
 		p->incomplete = true;
 	}

@@ -328,8 +328,7 @@ static const struct source *take_tables(const struct sources *all)
 		if (f->lacking > 0 && all->p->names_n == 0) {
 			log_err("%zu of the tables are left out: only cluster %s has archived them, and this "
 			        "repository lacks its folder, or cannot read it; copy that here, or recover them with "
-			        "--repo URL "
-			        "--cluster %s",
+			        "--repo URL --cluster %s",
 			        f->lacking, f->link.id, f->link.id);
 			all->p->incomplete = true;
 		}
