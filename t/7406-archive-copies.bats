@@ -36,6 +36,8 @@ two_states() { # [OPTION...]
 	ddb down
 	cp -a "$TEMP/repo" "$TEMP/early"
 	new_cluster a
+	# After the follower's first round its uploads are named after a commit that the early state lacks.
+	wait_for ddb-archive restore east --offline --print --to-time "$EPOCHREALTIME"
 	put_both 2
 	ddb user create bob
 	ddb down
