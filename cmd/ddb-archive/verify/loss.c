@@ -236,6 +236,10 @@ int loss_of_times(struct loss *l, struct coverage *out)
 				p.to = MAX(p.to, newest_time(g));
 			code = check_period(l, g, v.body, p, out);
 		}
+		if (c->time == 0 && c->dropped == 0 && g != NULL && g->snapshots > 0 && g->snapshot[0].time > 0)
+			code = check_period(l, g, v.body,
+			                    (struct coverage_period){ g->snapshot[0].time, newest_time(g) },
+			                    out); /* the first period will begin with that snapshot */
 	}
 	free(period);
 	return code;

@@ -183,6 +183,7 @@ static int store_ranges(struct archive *a, const struct finding *f)
 {
 	struct coverage c;
 	int code = tables_get(a, f->table, &c);
+	bool has_row = c.floor > 0 || c.ranges > 0 || f->times.ranges > 0;
 
 	for (size_t k = c.ranges; k > 0; k--)
 		if (c.range[k - 1].kind == COVERAGE_DAMAGE &&
@@ -191,7 +192,7 @@ static int store_ranges(struct archive *a, const struct finding *f)
 			coverage_remove(&c, k - 1);
 	for (size_t k = 0; k < f->times.ranges; k++)
 		coverage_exclude(&c, &f->times.range[k]);
-	if (code == 0 && c.floor > 0)
+	if (code == 0 && has_row)
 		code = tables_put(a, &c);
 	coverage_fini(&c);
 	return code;

@@ -201,6 +201,19 @@ TEST(a_range_is_open_until_a_new_snapshot)
 	}
 }
 
+/* The next push would otherwise offer the times since the snapshot. */
+TEST(a_segment_is_missed_before_the_table_has_its_first_time)
+{
+	bench_open_at(FORMAT_LEVEL_MANIFEST);
+	begin_table();
+	put_slots(1, 3);
+	put_coverage((struct coverage){ .floor = 0 });
+	bench_spoil(LOG(1), true);
+	CHECK(check(NONE) > 0);
+	CHECK_STR(lost_times(), "999- ");
+	bench_close();
+}
+
 TEST(the_newest_segment_is_missed)
 {
 	BENCH_IN_BOTH_FORMATS {
@@ -713,7 +726,8 @@ CHECK_MAIN(X(a_backup_is_read_again_if_a_check_has_found_damage_since_its_readin
            X(an_intact_archive_has_no_finding_and_is_not_written)
 	X(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
 	X(every_time_that_is_still_offered_restores_whichever_two_objects_are_damaged) X(a_range_is_open_until_a_new_snapshot)
-	X(the_newest_segment_is_missed) X(damage_that_only_reading_shows_is_remembered) X(shares_read_each_object_once)
+	X(a_segment_is_missed_before_the_table_has_its_first_time)
+           X(the_newest_segment_is_missed) X(damage_that_only_reading_shows_is_remembered) X(shares_read_each_object_once)
 	X(an_object_that_nothing_needs_is_no_alarm) X(only_a_further_loss_is_reported_after_an_acknowledgement)
 	X(the_loss_of_a_child_ends_at_the_next_snapshot_of_its_parent) X(times_after_the_last_one_of_a_dropped_table_are_no_loss)
 	X(rows_that_do_not_suffice_are_a_loss) X(slots_in_an_overlapping_segment_are_not_missed)
