@@ -1,7 +1,7 @@
 // A cluster as `ddb up` runs it, each process with its own clock, and what the test does to it.
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync, readdirSync, rmSync } from "node:fs";
+import { readFileSync, rmSync, statSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -88,11 +88,11 @@ export class Cluster {
     if (code !== 0) throw new Error(`ddb-archive ${args.join(" ")}: exit ${code ?? signalName}`);
   }
 
-  // Waits for a whole round of continuous archiving.  Each round ends with a new object of watermarks.
+  // Waits for a whole round of continuous archiving.  Each round ends by setting the times of run/archived.
   async archiveRound() {
-    const id = readdirSync(`${this.home}/archive`).find((name) => /^[0-9a-f]{32}$/.test(name)), dir = `${this.home}/archive/${id}/reach`, seen = new Set();
+    const seen = new Set();
     await until(`the archive of ${this.region} makes a round`, () =>
-      seen.add(existsSync(dir) && readdirSync(dir).filter((name) => /^[0-9a-f]+$/.test(name)).sort().at(-1)).size > 2);
+      seen.add(statSync(`${this.home}/run/archived`, { throwIfNoEntry: false })?.ctimeMs).size > 2);
   }
 
   // For commands that may fail while processes are killed.
