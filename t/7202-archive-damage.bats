@@ -348,6 +348,7 @@ begins_after() { # TIME
 	run -3 ddb-archive mend
 	assert_output --partial "${part##*/} is missing or damaged; the folder"
 	rm "$DDB_HOME"/archive-state/vanished-*
+	ddb-archive acknowledge
 	run -1 ddb-archive verify
 	wait_for eval 'ddb status -q 2>&1 | grep "also has an archive that had vanished"'
 	run -0 ddb-archive prune

@@ -46,15 +46,15 @@ static void report_unless_acknowledged(struct verify *v, const struct finding *f
 		log_err("verify: %.*s", BYTES_ARG(f->text));
 }
 
-/* Takes ownership of the text.  NULL withdraws the finding. */
-static int report_folder(struct archive *own, struct verify *v, const char *folder, char *text)
+/* Takes ownership of the text.  NULL withdraws the finding.  is_loss: an operator may accept it. */
+static int report_folder(struct archive *own, struct verify *v, const char *folder, char *text, bool is_loss)
 {
 	struct finding old, now = { .table = FINDINGS_FOLDER };
 	int code = findings_get(own, folder, FINDINGS_FOLDER, &old);
 
 	if (text != NULL)
 		buf_str(&now.text, text);
-	now.acknowledged = text == NULL || (old.text.n > 0 && old.acknowledged);
+	now.acknowledged = text == NULL || (is_loss && old.text.n > 0 && old.acknowledged);
 	report_unless_acknowledged(v, &now);
 	if (code == 0 && !v->only_reads)
 		v->is_unrecorded |= findings_replace(own, &old, &now) != 0;
@@ -64,12 +64,13 @@ static int report_folder(struct archive *own, struct verify *v, const char *fold
 	return code;
 }
 
+/* An acknowledgement does not end this report, because prune deletes nothing meanwhile. */
 static int report_lost_branch(struct archive *own, struct archive *of, struct verify *v)
 {
 	uint64_t lost;
 	int code = branch_find_lost(of, &lost);
 
-	return code == 0 ? report_folder(own, v, of->id, lost > 0 ? branch_explain_lost(of, lost) : NULL) : code;
+	return code == 0 ? report_folder(own, v, of->id, lost > 0 ? branch_explain_lost(of, lost) : NULL, false) : code;
 }
 
 static int renew_pages(struct archive *a, void *arg)
@@ -397,10 +398,11 @@ static int check_presence(struct archive *own, struct archive *view, struct veri
 	int code;
 
 	if (!is_readable)
-		return was_needed ? report_folder(own, v, view->id, mem_fmt(LACKS, view->id, "a readable manifest"))
-		                  : 0;
+		return was_needed
+		               ? report_folder(own, v, view->id, mem_fmt(LACKS, view->id, "a readable manifest"), true)
+		               : 0;
 	if (was_needed && has_lost_manifest(view))
-		return report_folder(own, v, view->id, mem_fmt(LACKS, view->id, "its manifest"));
+		return report_folder(own, v, view->id, mem_fmt(LACKS, view->id, "its manifest"), true);
 	code = list_backups(view, view->id, &backups);
 	if (code == 0 && !v->only_reads && was_needed != (backups.n > 0))
 		v->is_unrecorded |= (was_needed ? rows_delete(own, NEEDED_KEY, view->id)
