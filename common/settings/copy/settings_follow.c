@@ -145,7 +145,7 @@ static void check_flags(struct settings_follow *f)
 		const struct setting_info *s = settings_find(bytes_str(p->name));
 		const struct bytes *wanted = settings_list_find(&doc.list, p->name);
 
-		if (s != NULL && s->programs == SETTING_BY_UP && wanted != NULL && !bytes_is(*wanted, p->value))
+		if (s != NULL && (s->programs & SETTING_BY_UP) != 0 && wanted != NULL && !bytes_is(*wanted, p->value))
 			buf_fmt(&f->override,
 			        "a flag gives it %s = %s, but the cluster's is %.*s; start the host without that "
 			        "flag, or run `ddb config set %s %s`",
