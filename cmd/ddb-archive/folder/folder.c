@@ -198,8 +198,8 @@ static bool load_own_copy(struct archive *a, uint64_t serial, struct folder_stat
 }
 
 /*
- * stored: the home's copy of this commit, or empty.  If the commit is damaged, the home's copy stands in for it, or else
- * an older commit.  The heartbeat must still be that of the newest, because a rival may have written it.
+ * stored: the home's copy of this commit, or empty.  If the commit is damaged, the home's copy stands in for it, or
+ * else an older commit.  The heartbeat must still be that of the newest, because a rival may have written it.
  */
 static enum repo_result load_newest(struct archive *a, uint64_t serial, struct buf *stored, struct folder_state *s)
 {
@@ -263,6 +263,18 @@ static bool is_listed(const struct commit_listed *listed, uint64_t progress, uin
 	return progress == FIRST_COMMIT_PROGRESS + listed->serial && bytes == listed->bytes;
 }
 
+/*
+ * Has the folder lost the home's last commit?  own: its heartbeat.  An archive that was begun anew may have more
+ * commits than the lost one, but it has another series of heartbeats.
+ */
+static bool has_lost(const struct folder_state *found, uint64_t progress, const struct heartbeat *own)
+{
+	const struct heartbeat *h = &found->manifest.head.heartbeat;
+
+	return h->serial < HEARTBEAT_TAKE_OVER &&
+	       (folder_progress(found) < progress || (own->series != 0 && h->series != 0 && own->series != h->series));
+}
+
 /* The home's copy is read before the listing, so the repository must have at least as much. */
 enum repo_result folder_look(struct archive *a, bool keeps_tables)
 {
@@ -270,6 +282,7 @@ enum repo_result folder_look(struct archive *a, bool keeps_tables)
 	struct folder_state *began = share_current(f), *s = NULL;
 	struct buf stored = { 0 };
 	uint64_t began_ms = clock_ms(), progress = last_commit_load(a, &stored);
+	const struct heartbeat own = commit_heartbeat(buf_view(&stored));
 	struct commit_listing l;
 	enum repo_result r = commit_list(a, false, &l);
 
@@ -283,7 +296,7 @@ enum repo_result folder_look(struct archive *a, bool keeps_tables)
 	if (r == REPO_OK) {
 		struct folder_state *found = s != NULL ? s : began;
 
-		if (folder_progress(found) < progress && found->manifest.head.heartbeat.serial < HEARTBEAT_TAKE_OVER)
+		if (has_lost(found, progress, &own))
 			last_commit_give_notice(a);
 		folder_install(found, began);
 		f->listed_ms = began_ms;
