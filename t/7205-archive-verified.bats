@@ -89,7 +89,7 @@ has_snapshots() { # N
 	has_state DELETED
 	assert_equal "$(metric lost_backups) $(metric unacknowledged_losses)" '1 0'
 	wait_for has_event 'nothing is left to do about the losses of the archive'
-	refute has_event 'works again'
+	refute has_output -F 'works again' ddb events
 }
 
 @test "verified: a second copy is checked without a change to it or to the cluster" {

@@ -3,7 +3,6 @@
 load bash/helpers
 
 setup() {
-	expect_faults
 	temp_dir
 	cd "$TEMP" || return
 	mkdir repo

@@ -56,8 +56,8 @@ enum repo_result segment_try_head(struct archive *a, struct segment *s); /* the 
  */
 struct segment_reader {
 	/*
-	 * May be set after segment_reader_init, by a caller that reads a log twice.  It gets the objects that are fetched,
-	 * up to a limit.  Each is the head of a row whose key is its name.
+	 * May be set after segment_reader_init, by a caller that reads a log twice.  It gets the objects that are
+	 * fetched, up to a limit.  Each is the head of a row whose key is its name.
 	 */
 	struct row_list *cache;
 

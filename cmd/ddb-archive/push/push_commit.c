@@ -297,7 +297,9 @@ static int edit_part(struct archive *a, void *arg)
 	struct coverage row;
 	int code = tables_get(a, p->location.table.id, &row);
 
-	/* Another process has archived the table first.  If this is a child, its chain may have to begin at the split. */
+	/*
+	 * Another process has archived the table first.  If this is a child, its chain may have to begin at the split.
+	 */
 	if (code == 0 && c->o->c->stored.next == 0 && p->floor == 0 && row.floor > 0)
 		code = CHAIN_OUTDATED;
 	if (code == 0)

@@ -313,9 +313,9 @@ static enum result read_time(struct taking *t, uint64_t *time)
 	if (r == RESULT_OK)
 		r = replicas_advance(t->o, 0, &newest);
 	/*
-	 * A further snapshot does not take the time `complete`: a clock that is a day ahead makes snapshots due, and all
-	 * partitions would then advance to it.  But it is later than the newest entry, which may be that of a backup.
-	 * That backup must keep its objects, because an older recovery kit may lack the key of this snapshot.
+	 * A further snapshot does not take the time `complete`: a clock that is a day ahead makes snapshots due, and
+	 * all partitions would then advance to it.  But it is later than the newest entry, which may be that of a
+	 * backup.  That backup must keep its objects, because an older recovery kit may lack the key of this snapshot.
 	 */
 	*time = newest > 0 && !chain_awaits_snapshot(&t->began) ? newest + 1 : MAX(newest, complete);
 	return r;

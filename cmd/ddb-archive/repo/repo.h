@@ -83,7 +83,10 @@ struct repo_options {
 	const char *plain_unless; /* while a file of this path exists, nothing is put without a key; NULL: none */
 	/* Nothing is put or deleted while an object of this name exists; see REPO_FENCE_MS.  NULL: no fence. */
 	const char *fence;
-	/* Of the cluster.  With it, nothing plain is written into an encrypted archive (repo_announce_key).  May be NULL. */
+	/*
+	 * Of the cluster.  With it, nothing plain is written into an encrypted archive (repo_announce_key).  May be
+	 * NULL.
+	 */
 	const char *folder;
 	bool is_fork;  /* the cluster is older than that folder */
 	bool any_name; /* the objects are not ours: accept every name that the storage allows */
@@ -116,8 +119,8 @@ enum repo_result repo_put_stored(struct repo *r, const char *name, struct bytes 
 enum repo_result repo_put(struct repo *r, const char *name, struct bytes data);
 enum repo_result repo_get(struct repo *r, const char *name, struct buf *out);
 /*
- * The n bytes at offset `from`, which must all exist; n is 1 to REPO_OBJECT_BYTES_MAX.  Of an encrypted object `from` must
- * be 0, the result is some 30 bytes shorter, and damage is not detected.
+ * The n bytes at offset `from`, which must all exist; n is 1 to REPO_OBJECT_BYTES_MAX.  Of an encrypted object `from`
+ * must be 0, the result is some 30 bytes shorter, and damage is not detected.
  */
 enum repo_result repo_get_part(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out);
 /* The object as it is stored, without decrypting it. */

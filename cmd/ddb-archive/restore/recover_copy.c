@@ -119,8 +119,8 @@ struct lack { /* what a restore of one partition would not find */
 };
 
 /*
- * A segment from format 1 may have no head, and then the previous row must tell its time.  A cold object is not lost, so the restore reports it rather than going
- * back in time.
+ * A segment from format 1 may have no head, and then the previous row must tell its time.  A cold object is not lost,
+ * so the restore reports it rather than going back in time.
  */
 static int note_if_missing(void *arg, const struct manifest_row *row)
 {

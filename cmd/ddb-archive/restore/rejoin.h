@@ -13,8 +13,8 @@
 enum global_state rejoin_state(struct bytes definition); /* of its own replica; GLOBAL_GONE: it is a plain table */
 
 /*
- * t: the archived table.  This cluster must be its region, and the other regions must still count it as a member.  A dry
- * run checks only that.  Returns 0, or an exit code after logging why.
+ * t: the archived table.  This cluster must be its region, and the other regions must still count it as a member.  A
+ * dry run checks only that.  Returns 0, or an exit code after logging why.
  */
 int rejoin_table(struct archive *a, const char *name, const struct table *t, bool dry_run);
 

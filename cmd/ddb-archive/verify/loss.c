@@ -97,8 +97,8 @@ int loss_at(struct loss *l, uint64_t time, uint64_t finished, bool *is_lost)
 /* --- all times ---------------------------------------------------------------------------------------------------- */
 
 /*
- * The times from `low` to before `high` are restored from the same snapshot.  A later time needs all that an earlier one
- * does, so a binary search finds the first whose own entries are lost, or else `high`.  The caller looks for locks.
+ * The times from `low` to before `high` are restored from the same snapshot.  A later time needs all that an earlier
+ * one does, so a binary search finds the first whose own entries are lost, or else `high`.  The caller looks for locks.
  */
 static int find_first_lost(struct loss *l, uint64_t group, uint64_t low, uint64_t high, uint64_t *first)
 {
