@@ -62,6 +62,7 @@ void vanish_act(void)
 		older.n = 0;
 		copy_all(&older, &world.bucket);
 	} else {
+		storage_land_late_requests(UINT64_MAX); /* a late DELETE would damage the older copy */
 		beat_on_all_hosts();
 		world_say("the bucket is replaced by one with %zu objects", older.n);
 		world.count.vanishings++;
