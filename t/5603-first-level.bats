@@ -151,7 +151,8 @@ checksums() { # DIR
 	assert_output --partial 'the cluster starts at format level 1'
 	has_begun_at 1
 	ddb user create ann
-	level '.level == 7'
+	# The agent raises the level further as soon as it archives the user.
+	assert_regex "$(grep -m 1 'format level .* from now on' home/log/autoadmin.log)" 'format level 7 from now on'
 	ddb down
 	rm -r home
 

@@ -75,11 +75,12 @@ pages_are_stored() {
 @test "listing: the changes of the home's other processes are listed at once, without reading the bucket" {
 	local arn
 	begin_in_quiet_bucket
-	bucket_forget
 	arn=$(ddb backup --list --json | jq -r .BackupArn)
 	ddb-archive backup tab --name second
-	assert_equal "$(names)" 'first second'
+	bucket_forget # a process that lists while a commit is being confirmed has to read it
+	assert_equal "$(names) $(bucket_count '^GET .*/commit/')" 'first second 0'
 	ddb backup --delete "$arn"
+	bucket_forget
 	assert_equal "$(names) $(bucket_count '^GET .*/commit/')" 'second 0'
 }
 
