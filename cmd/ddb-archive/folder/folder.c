@@ -265,14 +265,15 @@ static bool is_listed(const struct commit_listed *listed, uint64_t progress, uin
 
 /*
  * Has the folder lost the home's last commit?  own: its heartbeat.  An archive that was begun anew may have more
- * commits than the lost one, but it has another series of heartbeats.
+ * commits than the lost one, but it has another series of heartbeats.  The first commit of a series does not count,
+ * because it has no contents, and two writers may each have begun one.
  */
 static bool has_lost(const struct folder_state *found, uint64_t progress, const struct heartbeat *own)
 {
 	const struct heartbeat *h = &found->manifest.head.heartbeat;
+	bool is_replaced = own->serial > 1 && own->series != 0 && h->series != 0 && own->series != h->series;
 
-	return h->serial < HEARTBEAT_TAKE_OVER &&
-	       (folder_progress(found) < progress || (own->series != 0 && h->series != 0 && own->series != h->series));
+	return h->serial < HEARTBEAT_TAKE_OVER && (folder_progress(found) < progress || is_replaced);
 }
 
 /* The home's copy is read before the listing, so the repository must have at least as much. */

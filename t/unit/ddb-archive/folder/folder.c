@@ -316,6 +316,43 @@ TEST(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
 	}
 }
 
+static struct heartbeat next_heartbeat;
+
+static enum repo_result give_heartbeat(struct archive *a, struct folder_attempt *t)
+{
+	(void)a;
+	t->next = next_heartbeat;
+	return REPO_OK;
+}
+
+/* The first commit of a series has no contents, and a writer that has stalled may store one long after the others. */
+TEST(a_longer_archive_with_other_heartbeats_is_a_loss_unless_the_home_had_only_begun_its_own)
+{
+	static const struct folder_guard guard = { .ask = give_heartbeat };
+
+	for (uint64_t serial = 1; serial <= 2; serial++) {
+		struct archive a, other;
+
+		bench_open();
+		a = process_begin(LEVEL);
+		other = process_begin(LEVEL);
+		a.home = bench_dir;
+		folder_set_guard(&a, &guard);
+		folder_set_guard(&other, &guard);
+		next_heartbeat = (struct heartbeat){ .series = 7, .serial = serial };
+		CHECK_INT(folder_commit(&a, NULL, NULL), 0);
+		CHECK_INT(in_folder("rm -r commit"), 0);
+		next_heartbeat = (struct heartbeat){ .series = 8, .serial = 5 };
+		for (unsigned i = 0; i < 3; i++)
+			CHECK_INT(folder_commit(&other, NULL, NULL), 0);
+		CHECK_INT(folder_refresh(&a), 0);
+		CHECK_INT(last_commit_lost_at(&a) > 0, serial > 1);
+		process_end(&a);
+		process_end(&other);
+		bench_close();
+	}
+}
+
 TEST(the_homes_copy_stands_in_for_a_newest_commit_that_is_truncated)
 {
 	struct archive a, later;
@@ -504,6 +541,7 @@ CHECK_MAIN(X(without_the_first_key_another_timeline_reads_the_last_plain_commit_
            X(a_reader_whose_pages_were_pruned_goes_on_in_the_newest_manifest)
            X(an_upload_counts_only_once_it_is_entered_and_not_after_prune_may_have_deleted_it)
            X(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
+           X(a_longer_archive_with_other_heartbeats_is_a_loss_unless_the_home_had_only_begun_its_own)
            X(the_homes_copy_stands_in_for_a_newest_commit_that_is_truncated)
            X(the_commits_after_a_loss_come_after_the_lost_ones_and_hide_none_of_them)
            X(the_manifest_is_encrypted_with_the_first_key_and_keeps_that_until_it_is_told))
