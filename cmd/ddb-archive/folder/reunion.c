@@ -1,7 +1,6 @@
 /*
  * Both manifests describe the same cluster, so they never contradict each other: a slot has the same entry in both.
- * The result is their union.  Where both have rows for the same slots, entries replace a gap, and the longer segment
- * replaces the shorter.  Of two snapshots at one slot the earlier stays, because it serves all times of the other.
+ * The result is their union.  Of two snapshots at one slot the earlier stays, because it serves all times of the other.
  *
  * A branch is added completely or not at all.  A row whose object is missing could displace an intact one, and a backup
  * without its last segments could pass for that of an idle table.
@@ -10,7 +9,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/mem.h"
@@ -20,13 +18,12 @@
 #include "folder/folder.h"
 #include "folder/folder_listing.h"
 #include "folder/page.h"
+#include "folder/reunion_logs.h"
 #include "folder/rows.h"
 #include "folder/tables.h"
 #include "format/chain.h"
+#include "format/segment.h"
 #include "legacy/legacy_objects.h"
-
-#define SEGMENT_KEY "t/#/g/#/log/#"
-#define SNAPSHOT_KEY "t/#/g/#/snap/#/"
 
 struct lost_branch {
 	uint64_t serial; /* of its last commit */
@@ -87,7 +84,7 @@ static enum repo_result read_end_of_log(struct archive *a, struct row_list *rows
 	struct buf head = { 0 };
 	enum repo_result r;
 
-	if (row.head.n > 0 || !archive_match(row.key, SEGMENT_KEY, (uint64_t[ARCHIVE_MATCH_MAX]){ 0 }) ||
+	if (row.head.n > 0 || !archive_match(row.key, SEGMENT_PATTERN, (uint64_t[ARCHIVE_MATCH_MAX]){ 0 }) ||
 	    (i + 1 < rows->n &&
 	     strncmp(row.key, row_list_at(rows, i + 1).key, (size_t)(strrchr(row.key, '/') - row.key)) == 0))
 		return REPO_OK;
@@ -119,125 +116,7 @@ static int read_branch(struct archive *a, struct lost_branch *b)
 	return code;
 }
 
-/* --- logs --------------------------------------------------------------------------------------------------------- */
-
-static bool is_gap(struct bytes head)
-{
-	return attr_number(head, "Whole") > attr_number(head, "Last");
-}
-
-/* Of two segments with the same first slot, does x tell more than y? */
-static bool is_better_segment(struct bytes x, struct bytes y)
-{
-	const char *measure = is_gap(x) ? "LastTime" : "Last";
-
-	return is_gap(x) != is_gap(y) ? is_gap(y) : attr_number(x, measure) > attr_number(y, measure);
-}
-
-static int add_segment(struct archive *a, const struct manifest_row *row)
-{
-	struct buf other = { 0 };
-	int code = rows_get(a, &other, "%s", row->key);
-
-	if (code == DDB_EXIT_NEGATIVE ||
-	    (code == 0 && row->head.n > 0 && is_better_segment(row->head, buf_view(&other))))
-		code = rows_put(a, row);
-	buf_fini(&other);
-	return code;
-}
-
-/* Make the gap from the end of c up to `slot`, and enter it with `put`. */
-static int put_gap(struct archive *a, struct chain c, uint64_t slot, uint64_t time,
-                   int (*put)(struct archive *a, const struct manifest_row *row))
-{
-	int code = chain_add_gap(a, &c, slot, time);
-
-	if (code == 0) {
-		struct manifest_row row = row_list_at(&c.staged, 0);
-
-		code = put(a, &row);
-	}
-	chain_fini(&c);
-	return code;
-}
-
-/*
- * The end of a log says that the partition was idle up to the table's restorable time.  In the union a hole may follow
- * the shorter log, so a gap has to say that instead.  lost: the end of the chain in the branch.
- */
-static int close_chain(struct archive *a, const struct lost_branch *b, struct chain lost)
-{
-	char *key = mem_fmt(COVERAGE_KEY, lost.table);
-	struct manifest_row lost_table = { .head = ITEM_EMPTY };
-	struct coverage table = { .table = 0 };
-	struct chain now;
-	int code = chain_load(a, lost.table, lost.group, 0, &now);
-
-	row_list_find(&b->rows, key, &lost_table);
-	if (code == 0 && lost.next > 0 && lost.next < now.next)
-		code = put_gap(a, lost, lost.next + 1, attr_number(lost_table.head, "Time"), add_segment);
-	else if (code == 0 && now.next > 0 && now.next < lost.next && (code = tables_get(a, lost.table, &table)) == 0)
-		code = put_gap(a, now, now.next + 1, table.time, add_segment);
-	coverage_fini(&table);
-	free(key);
-	return code;
-}
-
-/* The rows of each chain are adjacent. */
-static int close_chains(struct archive *a, const struct lost_branch *b)
-{
-	struct chain end = { .table = 0 };
-	int code = 0;
-
-	for (size_t i = 0; i < b->rows.n && code == 0; i++) {
-		struct manifest_row row = row_list_at(&b->rows, i);
-		uint64_t n[ARCHIVE_MATCH_MAX];
-		bool is_segment = archive_match(row.key, SEGMENT_KEY, n);
-
-		if (!is_segment && !archive_match(row.key, SNAPSHOT_KEY "end", n))
-			continue;
-		if (n[0] != end.table || n[1] != end.group) {
-			code = close_chain(a, b, end);
-			end = (struct chain){ .table = n[0], .group = n[1] };
-		}
-		if (is_segment)
-			end.next = row.head.n > 0 ? attr_number(row.head, "Last") + 1 : n[2];
-		else
-			end.next = MAX(end.next, n[2]);
-	}
-	return code == 0 ? close_chain(a, b, end) : code;
-}
-
-/* Remove the segments and gaps that earlier segments cover, and end each gap before the next row. */
-static int straighten_logs(struct archive *a)
-{
-	struct rows r = rows_begin(a, "t/");
-	struct chain c = { .table = 0 }; /* next: after the last entry so far, or the beginning of the last gap */
-	uint64_t n[ARCHIVE_MATCH_MAX], gap_end = 0;
-
-	while (rows_next(&r)) {
-		uint64_t last;
-
-		if (!archive_match(r.row.key, SEGMENT_KEY, n) || r.row.head.n == 0)
-			continue;
-		last = attr_number(r.row.head, "Last");
-		if (n[0] != c.table || n[1] != c.group)
-			c = (struct chain){ .table = n[0], .group = n[1] };
-		else if (n[2] < gap_end)
-			r.code = put_gap(a, c, n[2], c.time, rows_put);
-		gap_end = 0;
-		if ((is_gap(r.row.head) ? n[2] : last) < c.next) {
-			r.code = rows_delete(a, "%s", r.row.key);
-			continue;
-		}
-		gap_end = is_gap(r.row.head) ? last + 1 : 0;
-		c.next = is_gap(r.row.head) ? n[2] : last + 1;
-		c.time = attr_number(r.row.head, "LastTime");
-	}
-	return rows_end(&r);
-}
-
-/* --- other rows --------------------------------------------------------------------------------------------------- */
+/* --- adding rows -------------------------------------------------------------------------------------------------- */
 
 static int add_if_absent(struct archive *a, const struct manifest_row *row)
 {
@@ -285,23 +164,21 @@ static int add_table(struct archive *a, const struct manifest_row *row)
 static int add_branch(struct archive *a, void *arg)
 {
 	const struct lost_branch *b = arg;
-	int code = close_chains(a, b);
+	int code = reunion_logs_add(a, &b->rows);
 
 	for (size_t i = 0; i < b->rows.n && code == 0; i++) {
 		struct manifest_row row = row_list_at(&b->rows, i);
 		uint64_t n[ARCHIVE_MATCH_MAX];
 
-		if (archive_match(row.key, SEGMENT_KEY, n))
-			code = add_segment(a, &row);
-		else if (archive_match(row.key, SNAPSHOT_KEY "end", n))
+		if (archive_match(row.key, SEGMENT_PATTERN, n) || archive_match(row.key, CHAIN_PART_PATTERN, n))
+			continue; /* added with their log or their snapshot */
+		if (archive_match(row.key, CHAIN_END_PATTERN, n))
 			code = add_snapshot(a, &b->rows, i);
 		else if (archive_match(row.key, COVERAGE_DIR "#", n))
 			code = add_table(a, &row);
-		else if (is_carried_over(row.key) && !archive_match(row.key, SNAPSHOT_KEY "%", n))
+		else if (is_carried_over(row.key))
 			code = add_if_absent(a, &row);
 	}
-	if (code == 0)
-		code = straighten_logs(a);
 	return code == 0 ? rows_put_head(a, ITEM_EMPTY, BRANCH_KEY, b->serial) : code;
 }
 

@@ -18,6 +18,9 @@
 
 #define CHAIN_OUTDATED (-3) /* instead of an exit code: the archive has changed, so load the chain again */
 #define CHAIN_DIR "t/%016" PRIx64 "/g/%016" PRIx64 "/"
+/* For archive_match: the rows of a snapshot.  The numbers are the table, the group, the slot, and the part. */
+#define CHAIN_PART_PATTERN "t/#/g/#/snap/#/%"
+#define CHAIN_END_PATTERN "t/#/g/#/snap/#/end"
 
 struct chain {
 	uint64_t table, group;

@@ -12,6 +12,7 @@
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "folder/tables.h"
+#include "format/chain.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 #include "format/workers.h"
@@ -115,16 +116,16 @@ static void sort_row(struct inventory *i, const struct manifest_row *row)
 		i->bytes += row->bytes;
 		i->has_format_1 |= row->sum == 0;
 	}
-	if (archive_match(row->key, "t/#/g/#/log/#", n) && segment_of_row(row, &segment)) {
+	if (archive_match(row->key, SEGMENT_PATTERN, n) && segment_of_row(row, &segment)) {
 		struct inventory_group *g = add_group(i, n[1]);
 
 		MEM_PUSH(g->segment, g->segments, segment);
-	} else if (archive_match(row->key, "t/#/g/#/snap/#/%", n) && row->object != NULL) {
+	} else if (archive_match(row->key, CHAIN_PART_PATTERN, n) && row->object != NULL) {
 		struct inventory_snapshot *s = add_snapshot(add_group(i, n[1]), n[2]);
 
 		MEM_PUSH(s->part, s->parts, (struct inventory_part){ *row });
 		s->bytes += row->bytes;
-	} else if (archive_match(row->key, "t/#/g/#/snap/#/end", n)) {
+	} else if (archive_match(row->key, CHAIN_END_PATTERN, n)) {
 		add_end(add_snapshot(add_group(i, n[1]), n[2]), row);
 	} else if (archive_match(row->key, "t/#/pruned/#", n)) {
 		i->kept = row->head;

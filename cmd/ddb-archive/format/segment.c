@@ -27,7 +27,7 @@ bool segment_of_row(const struct manifest_row *row, struct segment *out)
 {
 	uint64_t numbers[ARCHIVE_MATCH_MAX];
 
-	if (!archive_match(row->key, "t/#/g/#/log/#", numbers))
+	if (!archive_match(row->key, SEGMENT_PATTERN, numbers))
 		return false;
 	*out = (struct segment){ .row = *row, .first = numbers[2] };
 	if (row->head.n > 0)

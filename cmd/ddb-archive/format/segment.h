@@ -15,7 +15,8 @@
 #include "proto/entry.h"
 
 #define SEGMENT_DIR "t/%016" PRIx64 "/g/%016" PRIx64 "/log/"
-#define SEGMENT_OVERLAP_MAX 8 /* later segments that may begin within a segment */
+#define SEGMENT_PATTERN "t/#/g/#/log/#" /* for archive_match: table, group, first slot */
+#define SEGMENT_OVERLAP_MAX 8           /* later segments that may begin within a segment */
 
 struct segment {
 	struct manifest_row row; /* borrowed */

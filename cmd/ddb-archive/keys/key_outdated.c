@@ -5,6 +5,8 @@
 #include "base/mem.h"
 #include "data/attr.h"
 #include "folder/rows.h"
+#include "format/chain.h"
+#include "format/segment.h"
 
 /* For each partition.  One with more objects from format 1 is busy, and gets a new snapshot within a day anyway. */
 #define READS_MAX 4
@@ -41,14 +43,14 @@ int key_outdated_find(struct archive *a, uint64_t table, struct key_outdated **o
 	*out = NULL;
 	*n = 0;
 	while (repo_key(a->repo) != KEYRING_NONE && rows_previous(&r)) {
-		bool is_end = archive_match(r.row.key, "t/#/g/#/snap/#/end", v);
-		bool is_segment = !is_end && archive_match(r.row.key, "t/#/g/#/log/#", v);
+		bool is_end = archive_match(r.row.key, CHAIN_END_PATTERN, v);
+		bool is_segment = !is_end && archive_match(r.row.key, SEGMENT_PATTERN, v);
 		uint64_t slot;
 
-		if (!is_end && !is_segment && !archive_match(r.row.key, "t/#/g/#/snap/#/%", v))
+		if (!is_end && !is_segment && !archive_match(r.row.key, CHAIN_PART_PATTERN, v))
 			continue;
 		if (v[0] != p.found.table || v[1] != p.found.group)
-			p = (struct partition){ .found = { v[0], v[1] } };
+			p = (struct partition){ .found = { .table = v[0], .group = v[1] } };
 		slot = is_segment && r.row.head.n > 0 ? attr_number(r.row.head, "Last") : v[2];
 		if (is_end && p.snapshot == 0)
 			p.snapshot = slot;

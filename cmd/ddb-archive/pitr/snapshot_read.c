@@ -8,6 +8,7 @@
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "folder/upload.h"
+#include "format/chain.h"
 #include "format/object.h"
 #include "format/progress.h"
 #include "format/workers.h"
@@ -74,7 +75,7 @@ static bool is_of_row(const struct manifest_row *row, struct bytes head)
 {
 	uint64_t n[ARCHIVE_MATCH_MAX];
 
-	return row->sum != 0 || (archive_match(row->key, "t/#/g/#/snap/#/%", n) && attr_number(head, "Group") == n[1] &&
+	return row->sum != 0 || (archive_match(row->key, CHAIN_PART_PATTERN, n) && attr_number(head, "Group") == n[1] &&
 	                         attr_number(head, "Slot") == n[2] && attr_number(head, "Number") == n[3] + 1);
 }
 

@@ -12,6 +12,7 @@
 #include "folder/folder_listing.h"
 #include "folder/rows.h"
 #include "folder/upload.h"
+#include "format/chain.h"
 #include "format/object.h"
 #include "format/prefetch.h"
 #include "format/segment.h"
@@ -95,7 +96,7 @@ bool faults_is_data(const char *key)
 {
 	uint64_t n[ARCHIVE_MATCH_MAX];
 
-	return archive_match(key, "t/#/g/#/log/#", n) || archive_match(key, "t/#/g/#/snap/#/%", n);
+	return archive_match(key, SEGMENT_PATTERN, n) || archive_match(key, CHAIN_PART_PATTERN, n);
 }
 
 /* A row of format 1 has no checksum, so only the head shows whether the object was stored under a wrong name. */
@@ -104,14 +105,14 @@ static bool has_right_contents(struct read_result *r, struct bytes data)
 	const char *key = r->row.key;
 	struct bytes head = r->row.head;
 	uint64_t n[ARCHIVE_MATCH_MAX] = { 0 };
-	bool is_segment = archive_match(key, "t/#/g/#/log/#", n), is_part = archive_match(key, "t/#/g/#/snap/#/%", n);
+	bool is_segment = archive_match(key, SEGMENT_PATTERN, n), is_part = archive_match(key, CHAIN_PART_PATTERN, n);
 	struct bytes definition = object_bytes(head, "Definition");
 	struct segment segment;
 
 	if (archive_match(key, "t/#/def/#", n))
 		return attr_number(head, "Table") == n[0] && item_check(definition) &&
 		       attr_number(definition, "Version") == n[1];
-	if (!is_segment && !is_part && !archive_match(key, "t/#/g/#/snap/#/end", n))
+	if (!is_segment && !is_part && !archive_match(key, CHAIN_END_PATTERN, n))
 		return true;
 	if (attr_number(head, "Table") != n[0] || attr_number(head, "Group") != n[1] ||
 	    attr_number(head, is_segment ? "First" : "Slot") != n[2])
