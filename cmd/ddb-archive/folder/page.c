@@ -201,10 +201,12 @@ static struct page *load_page(const struct page_reader *r, const struct manifest
 	bool is_new;
 	struct page *p = find_or_add(r->cache, page->name, &is_new);
 
-	if (!is_new)
+	if (is_new) {
+		p->result = get_any_copy(r->a, page, &p->rows);
+		p->why = p->result != REPO_OK ? mem_str(repo_why(r->a->repo)) : NULL;
+	} else {
 		pthread_mutex_lock(&p->loading);
-	else if ((p->result = get_any_copy(r->a, page, &p->rows)) != REPO_OK)
-		p->why = mem_str(repo_why(r->a->repo));
+	}
 	pthread_mutex_unlock(&p->loading);
 	return p;
 }

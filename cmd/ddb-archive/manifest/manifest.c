@@ -68,7 +68,8 @@ static struct manifest_row nearest_in(const struct row_list *l, const struct man
 		i = i > 0 ? i - 1 : l->n;
 	else if (s->way == MANIFEST_AFTER && i < l->n && strcmp(row_list_at(l, i).key, s->key) == 0)
 		i++;
-	return i < l->n && has_prefix(row_list_at(l, i).key, s) ? row_list_at(l, i) : (struct manifest_row){ NULL };
+	return i < l->n && has_prefix(row_list_at(l, i).key, s) ? row_list_at(l, i)
+	                                                        : (struct manifest_row){ .key = NULL };
 }
 
 /* The search begins in the page whose range has the key.  It crosses a page's first key only within the prefix. */
@@ -80,7 +81,7 @@ static int nearest_in_pages(const struct manifest *m, const struct manifest_sour
 	size_t i;
 	int code;
 
-	*out = (struct manifest_row){ NULL };
+	*out = (struct manifest_row){ .key = NULL };
 	if (m->pages == 0)
 		return 0;
 	ARRAY_BISECT(i, m->pages - 1, strcmp(m->page[i + 1].first, s->key) <= 0);

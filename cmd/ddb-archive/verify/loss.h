@@ -17,8 +17,8 @@ struct loss {
 	const struct inventory *i; /* loaded */
 	const struct faults *f;
 	bool is_thorough; /* as in struct restore_plan */
-	struct row_list
-		*needed; /* unless NULL, gets the names of the objects that a restore reads; *is_lost is then void */
+	/* Unless NULL, this gets the names of the objects that a restore reads; *is_lost is then void. */
+	struct row_list *needed;
 
 	char why[COVERAGE_WHY_MAX]; /* the cause of the last loss */
 	uint64_t missing_key;       /* as in struct faults_search, for the objects with the times that are judged */

@@ -283,7 +283,7 @@ int verdict_judge(struct archive *a, struct verdict *v, uint64_t table, bool *is
 {
 	struct archive own = predecessor_view(a, a->timeline), of = predecessor_view(a, v->folder);
 	struct inventory i = { .table = table };
-	struct judging j = { a, v, .now.table = table, .loss = { &of, &i, v->faults } };
+	struct judging j = { a, v, .now.table = table, .loss = { &of, &i, .f = v->faults } };
 	int code = findings_get(&own, v->folder, table, &j.old);
 
 	if (code == 0 && table != FINDINGS_OTHER && (code = inventory_read(&of, table, &i)) == 0)
