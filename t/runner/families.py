@@ -240,7 +240,7 @@ FAMILIES = [
            "whole programs on simulated hosts (t/routers/run-check): 30 seeds from SIM_FIRST (1)",
            "2,000 seeds, 20 with sanitizers, and planted bugs", "100,000 seeds, or SIM_SECONDS"),
     Family("archive", Depth.QUICK, partial(script, "archive", Kind.BACKGROUND, ["build/rel/t/archive/archive"]),
-           "a simulated archive (t/archive/run-check): 60 seeds from SIM_FIRST (1)", "600 seeds, and planted bugs",
+           "a simulated archive (t/archive/run-check): 80 seeds from SIM_FIRST (1)", "900 seeds, and planted bugs",
            "200,000 seeds, or SIM_SECONDS"),
     Family("crash", Depth.QUICK, partial(script, "crash", Kind.COMPUTES, ["build/rel/t/crash/crash"]),
            "power cuts (t/crash/run-check): CRASH_STATES (150)", "1,000 states, disks that lie, and planted bugs",
