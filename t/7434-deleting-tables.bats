@@ -163,6 +163,7 @@ write_until_rejected() { # PREFIX
 	begin
 	wait_for break_archive
 	delete_table
+	wait_for status_says 'which is delayed: dir:[^;]*Not a directory'
 	ddb-archive backup --abandon tab
 	wait_for is_gone
 }

@@ -142,6 +142,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	if (a->repo == NULL) {
 		buf_u8(&why, 0);
 		log_err("%s", (const char *)why.p);
+		archive_pass_why(a, (const char *)why.p);
 		health_pipe_send(HEALTH_PIPE_UNWRITABLE, (const char *)why.p);
 	}
 	buf_fini(&why);
