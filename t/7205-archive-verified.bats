@@ -220,6 +220,7 @@ earliest_time() {
 	run -5 ddb-archive verify --quick
 	cluster_start --replicas 1
 	wait_for has_problem 'the archive needs the key [0-9a-f]+, which this cluster does not have'
+	wait_for refute has_output -F 'verify: passed' ddb status
 	has_state AVAILABLE
 	cp "$TEMP/both" "$DDB_HOME/archive.key"
 	wait_for ddb status -q

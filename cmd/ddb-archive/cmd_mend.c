@@ -70,12 +70,13 @@ static int record_check(struct mending *m)
 }
 
 /* `ddb status` and `ddb doctor` learn of the check as they do of a run of verify. */
-static void record_result(struct archive *a)
+static void record_result(struct mending *m)
 {
+	int without_losses = m->state.missing_key != KEYRING_NONE ? DDB_EXIT_REFUSED : 0;
 	struct alarms sum;
 
-	if (alarms_read(a, &sum) == 0)
-		cron_record(a, "verify", sum.losses > 0 ? DDB_EXIT_NEGATIVE : 0);
+	if (alarms_read(&m->a, &sum) == 0)
+		cron_record(&m->a, "verify", sum.losses > 0 ? DDB_EXIT_NEGATIVE : without_losses);
 	free(sum.text);
 }
 
@@ -109,7 +110,7 @@ static int check_and_repair(struct mending *m, bool changed)
 	if (changed)
 		m->state.mended = info.head.serial;
 	if (m->v.n == 0 && (code = verify_predecessors(&m->a, &m->v)) == 0 && (code = record_check(m)) == 0)
-		record_result(&m->a);
+		record_result(m);
 	return mended != 0 ? mended : code != 0 ? code : reunited;
 }
 
