@@ -183,6 +183,21 @@ last_inherited() { # TABLE
 	assert_equal "$(ids east) / $(ids west)" '1 / 1'
 }
 
+@test "copy: an attempt that had an incomplete copy does not pass for the whole cluster" {
+	two_states
+	copy_all
+	later_objects "$WEST" | xargs rm
+	new_cluster b "$TEMP/copy"
+	run -3 ddb-archive recover
+	ddb down
+	cp -a "$TEMP/repo/." "$TEMP/copy"
+	new_cluster c
+	recover_copy 3 --dry-run
+	assert_regex "$stderr" "recovered from an incomplete copy of $OLD, .* --cluster $OLD"
+	recover_copy 0 --cluster "$OLD"
+	assert_equal "$(ids east) / $(ids west)" '1 2 / 1 2'
+}
+
 @test "copy: a table without a complete state comes from the cluster from which it was recovered" {
 	local middle
 	two_states

@@ -161,12 +161,14 @@ static void warn_unlinked(struct recover *r)
  */
 static void link_cluster(struct recover *r)
 {
-	uint64_t complete = UINT64_MAX;
+	uint64_t complete = PREDECESSOR_COMPLETE;
 
-	for (const struct recover_plan_table *s = r->plan.v; s < r->plan.v + r->plan.n; s++)
-		if (s->is_cut && s->coverage.followed && s->time > 0 && s->how != RECOVER_PLAN_BACKUP &&
-		    strcmp(s->cluster, r->old.id) == 0)
-			complete = MIN(complete, s->time);
+	for (const struct recover_plan_table *s = r->plan.v; s < r->plan.v + r->plan.n; s++) {
+		bool has_common_time = s->coverage.followed && s->how != RECOVER_PLAN_BACKUP;
+
+		if (s->is_cut && s->time > 0 && strcmp(s->cluster, r->old.id) == 0)
+			complete = MIN(complete, has_common_time ? s->time : PREDECESSOR_INCOMPLETE);
+	}
 	if (!r->dry && (r->own == NULL || r->copy.base > 0 || adopt_link(r->own, &r->old, complete) != 0))
 		warn_unlinked(r);
 }

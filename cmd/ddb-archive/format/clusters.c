@@ -227,8 +227,8 @@ int clusters_warn_of_successors(struct archive *a, const struct archive *lost)
 		if (has_link(x, lost, &link)) {
 			char *line = describe_cluster(x);
 
-			log_warn("cluster %s has a successor, whose writes it lacks; unless that is a rehearsal or a "
-			         "clone, give --cluster %s",
+			log_warn("cluster %s has a successor, whose writes it lacks; unless that is a rehearsal, a "
+			         "clone or an abandoned attempt, give --cluster %s",
 			         lost->id, line);
 			free(line);
 		}

@@ -151,6 +151,8 @@ static int put_link(struct archive *a, const struct predecessor *p)
 	if (code == 0 && (p->serial > 0 || p->is_partial))
 		code = rows_put_head(a, ITEM_EMPTY, LINKS "%s-%016" PRIx64 "-%016" PRIx64 "%s", p->id, p->end,
 		                     p->serial, p->is_partial ? PART : "");
+	if (code == 0 && !p->is_partial && !p->is_fork) /* a partial link with the same end would sort last */
+		code = rows_delete_all(a, LINKS "%s-%016" PRIx64 "-%016" PRIx64 PART, p->id, p->end, p->serial);
 	return code;
 }
 
@@ -188,7 +190,7 @@ int predecessor_link(struct archive *a, struct archive *old, uint64_t complete)
 	struct predecessor link = { .is_fork = false };
 	int code = predecessor_last_written(old, &link.end);
 
-	link.is_partial = complete < link.end;
+	link.is_partial = complete != PREDECESSOR_COMPLETE;
 	link.end = MIN(link.end, complete);
 	if (code == 0)
 		code = read_serial(old, &link.serial);

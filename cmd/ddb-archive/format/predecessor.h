@@ -66,9 +66,11 @@ int predecessor_list(struct archive *a, struct predecessor **out, size_t *n);
 int predecessor_find(struct archive *a, const char *id, struct predecessor *out); /* all zero if it has no link */
 /*
  * Make old, and all its predecessors, predecessors of a.  old may be in another repository.  complete: that has its
- * objects up to this time; UINT64_MAX: all of them.
+ * objects up to this time, or one of the two values below.
  */
 int predecessor_link(struct archive *a, struct archive *old, uint64_t complete);
+#define PREDECESSOR_COMPLETE UINT64_MAX         /* it has all objects */
+#define PREDECESSOR_INCOMPLETE (UINT64_MAX - 1) /* it lacks some, but that limits no common time */
 int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end);
 int predecessor_link_relative(struct archive *a, const char *id); /* with no common time, unless it has a link */
 /* Was the record with this id begun after a recovery or a rescue made the link? */

@@ -167,8 +167,8 @@ int adopt_link(struct archive *own, struct archive *old, uint64_t complete)
 
 int adopt_cluster(struct archive *own, struct archive *old, bool is_rescue, size_t *tables)
 {
-	return adopt_tables(own, &(struct adoption){ old, .links_cluster = true, .complete = UINT64_MAX }, is_rescue,
-	                    tables);
+	return adopt_tables(own, &(struct adoption){ old, .links_cluster = true, .complete = PREDECESSOR_COMPLETE },
+	                    is_rescue, tables);
 }
 
 int adopt_parent(struct archive *own)

@@ -77,6 +77,21 @@ TEST(a_link_to_an_incomplete_copy_limits_its_times_until_it_is_linked_again)
 	bench_close();
 }
 
+TEST(a_partial_link_that_limits_no_time_is_replaced_too)
+{
+	struct archive old;
+	struct predecessor link;
+
+	bench_open();
+	old = predecessor_view(&bench, OLD);
+	archive_until(&old, 16);
+	CHECK_INT(predecessor_link(&bench, &old, PREDECESSOR_INCOMPLETE), 0);
+	CHECK(predecessor_find(&bench, OLD, &link) == 0 && link.is_partial && link.end == 16);
+	CHECK_INT(predecessor_link(&bench, &old, PREDECESSOR_COMPLETE), 0);
+	CHECK(predecessor_find(&bench, OLD, &link) == 0 && !link.is_partial && link.end == 16);
+	bench_close();
+}
+
 TEST(an_origin_remembers_when_its_table_was_first_found_dropped)
 {
 	struct predecessor_origin *v = NULL;
@@ -93,5 +108,6 @@ TEST(an_origin_remembers_when_its_table_was_first_found_dropped)
 
 CHECK_MAIN(X(a_name_is_a_link_only_in_its_exact_form)
 	X(a_link_to_an_incomplete_copy_limits_its_times_until_it_is_linked_again)
+	X(a_partial_link_that_limits_no_time_is_replaced_too)
 	X(an_origin_remembers_when_its_table_was_first_found_dropped)
 	X(links_are_inherited_and_a_later_write_shows_that_a_cluster_runs))
