@@ -159,6 +159,9 @@ void chain_fini(struct chain *c)
 	row_list_fini(&c->staged);
 	c->staged_bytes = 0;
 	c->intent = (struct coverage_intent){ .last = 0 };
+	free(c->commit);
+	c->commit = NULL;
+	c->commits = 0;
 }
 
 static uint64_t time_of_segment(struct bytes head, uint64_t limit)
@@ -195,7 +198,6 @@ struct chain_entries chain_scan(struct bytes entries)
 		s.last_time = e.timestamp;
 		s.quiet = e.type == ENTRY_WRITE || e.type == ENTRY_SPLIT ? 0 : s.quiet + 1;
 		s.first_commit = e.commit > 0 ? MIN(s.first_commit, e.commit) : s.first_commit;
-		s.last_commit = MAX(s.last_commit, e.commit);
 	}
 	return s;
 }
@@ -291,13 +293,36 @@ void chain_add_snapshot(struct chain *c, const struct row_list *parts, struct by
 	free(key);
 }
 
-void chain_add_intent(struct chain *c, uint64_t first, uint64_t last)
+static void widen_intent(struct coverage_intent *i, uint64_t time)
 {
-	struct coverage_intent *i = &c->intent;
+	i->common = i->own = i->last > 0 ? MIN(i->own, time - 1) : time - 1;
+	i->last = MAX(i->last, time);
+}
 
-	i->common = i->own = i->last > 0 ? MIN(i->own, first - 1) : first - 1;
-	i->last = MAX(i->last, last);
-	entropy_fill(&i->nonce, sizeof i->nonce);
+static void add_commit(struct chain *c, uint64_t slot, uint64_t time)
+{
+	MEM_PUSH(c->commit, c->commits, (struct chain_commit){ slot, time });
+	widen_intent(&c->intent, time);
+}
+
+void chain_add_intent(struct chain *c, uint64_t time)
+{
+	add_commit(c, UINT64_MAX, time);
+	entropy_fill(&c->intent.nonce, sizeof c->intent.nonce);
+}
+
+bool chain_add_intents(struct chain *c, struct bytes entries)
+{
+	size_t before = c->commits;
+	uint64_t slot = c->next;
+	struct entry e;
+
+	for (struct cur rest = cur_of(entries); !cur_done(&rest) && entry_get(cur_lenbytes(&rest), &e); slot++)
+		if (e.commit > 0)
+			add_commit(c, slot, e.commit);
+	if (c->commits > before)
+		entropy_fill(&c->intent.nonce, sizeof c->intent.nonce);
+	return c->commits > before;
 }
 
 /* --- committing --------------------------------------------------------------------------------------------------- */
@@ -411,6 +436,20 @@ int chain_enter(struct archive *a, const struct chain *c)
 			code = enter_segment(a, c, &row);
 	}
 	return code;
+}
+
+/*
+ * The entries that another process has entered came with an intent, which may have been resolved since.  A second one
+ * would withdraw times that were already offered, until the next proof.
+ */
+struct coverage_intent chain_new_intent(const struct chain *c)
+{
+	struct coverage_intent i = { .nonce = c->intent.nonce };
+
+	for (size_t k = 0; k < c->commits; k++)
+		if (c->found == UINT64_MAX || c->commit[k].slot >= c->found)
+			widen_intent(&i, c->commit[k].time);
+	return i;
 }
 
 void chain_settle(struct chain *c)

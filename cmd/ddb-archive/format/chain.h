@@ -43,10 +43,14 @@ struct chain {
 	struct row_list staged;
 	uint64_t staged_bytes;         /* of the entries and items in its objects */
 	struct coverage_intent intent; /* that must be committed with these rows; last = 0: none */
-	struct chain_stored {          /* the chain without them */
+	struct chain_commit {          /* the reasons for it */
+		uint64_t slot, time;
+	} *commit;
+	size_t commits;
+	struct chain_stored { /* the chain without them */
 		uint64_t next, whole, snapshot;
-		uint64_t
-			last_row; /* the first slot of the last segment, if the chain has not grown since its loading */
+		/* The first slot of the last segment, if the chain has not grown since its loading. */
+		uint64_t last_row;
 		bool due, broken;
 	} stored;
 	uint64_t found; /* private: `next` in the manifest that chain_check has seen */
@@ -83,8 +87,8 @@ uint64_t chain_time_before(struct archive *a, const struct chain *c, uint64_t li
 struct chain_entries {
 	uint64_t count; /* 0 if one is malformed */
 	uint64_t first_time, last_time;
-	uint64_t quiet;                     /* how many of the last ones change no row */
-	uint64_t first_commit, last_commit; /* commit timestamps; UINT64_MAX and 0 if there is none */
+	uint64_t quiet;        /* how many of the last ones change no row */
+	uint64_t first_commit; /* the earliest commit timestamp; UINT64_MAX if there is none */
 };
 
 struct chain_entries chain_scan(struct bytes entries); /* each with a length prefix */
@@ -98,8 +102,10 @@ int chain_add_entries(struct archive *a, struct chain *c, struct bytes entries);
 int chain_add_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after);
 /* Stage a snapshot, given the rows of its parts and the head of its end. */
 void chain_add_snapshot(struct chain *c, const struct row_list *parts, struct bytes end);
-/* What is staged next may show a part of the transactions with commit timestamps from `first` to `last`. */
-void chain_add_intent(struct chain *c, uint64_t first, uint64_t last);
+/* The snapshot that is staged next may show a part of a transaction with this commit timestamp. */
+void chain_add_intent(struct chain *c, uint64_t time);
+/* The same for the commits among the entries that are staged next.  Returns false if there is none. */
+bool chain_add_intents(struct chain *c, struct bytes entries);
 
 /*
  * For an edit.  CHAIN_OUTDATED: the staged rows do not continue this manifest, or it lacks what c has stored.
@@ -108,6 +114,8 @@ void chain_add_intent(struct chain *c, uint64_t first, uint64_t last);
  */
 int chain_check(struct archive *a, struct chain *c, bool changes_periods);
 int chain_enter(struct archive *a, const struct chain *c);
+/* The part of c->intent that concerns what chain_enter adds to the manifest; last = 0: none. */
+struct coverage_intent chain_new_intent(const struct chain *c);
 void chain_settle(struct chain *c);
 
 #endif

@@ -63,8 +63,10 @@ static int enter_definition(struct archive *a, const struct location *l)
 
 static int enter_chain(struct archive *a, const struct chain *c, struct coverage *row)
 {
-	if (c->intent.last > 0)
-		MEM_PUSH(row->intent, row->intents, c->intent);
+	struct coverage_intent intent = chain_new_intent(c);
+
+	if (intent.last > 0)
+		MEM_PUSH(row->intent, row->intents, intent);
 	return chain_enter(a, c);
 }
 

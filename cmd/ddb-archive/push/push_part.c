@@ -182,13 +182,8 @@ static int reload(const struct push_part *o)
 
 static int add_entries(const struct push_part *o, struct bytes entries)
 {
-	const struct chain_entries e = chain_scan(entries);
-	int code = 0;
+	int code = chain_add_intents(o->c, entries) ? push_commit_part_first(o) : 0;
 
-	if (e.last_commit > 0) {
-		chain_add_intent(o->c, e.first_commit, e.last_commit);
-		code = push_commit_part_first(o);
-	}
 	if (code == 0)
 		code = chain_add_entries(o->a, o->c, entries);
 	return code == CHAIN_OUTDATED ? reload(o) : code == 0 ? push_commit_if_much(o) : code;

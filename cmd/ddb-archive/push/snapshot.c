@@ -333,7 +333,7 @@ static int add_end(struct taking *t)
 	if (r != RESULT_OK)
 		return fail(t->o->a, t, r);
 	if (chain_awaits_snapshot(&t->began))
-		chain_add_intent(c, time, time);
+		chain_add_intent(c, time);
 	code = chain_awaits_snapshot(&t->began) ? push_commit_part_first(t->o) : push_meanwhile(t);
 	if (code != 0 || c->next < t->began.next)
 		return code != 0 ? code : CHAIN_OUTDATED;

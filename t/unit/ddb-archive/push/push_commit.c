@@ -92,6 +92,39 @@ TEST(segments_may_overlap_those_of_a_faster_process)
 	}
 }
 
+static uint64_t append_commit(void)
+{
+	uint64_t time = append(&fake[0], 0);
+
+	return fake[0].commit[fake[0].chosen] = time;
+}
+
+/* A partition commits by itself during a long snapshot, and that commit has no proof. */
+TEST(a_slower_process_adds_no_intent_for_the_commits_that_a_faster_one_has_entered)
+{
+	pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+	for (int further = 0; further < 2; further++) {
+		uint64_t whole = UINT64_MAX;
+		struct push_part part;
+		struct push p;
+
+		start(&p);
+		part = (struct push_part){ &bench, &p, p.location.part, p.chain, .lock = &lock };
+		append_commit();
+		set_clocks(NOW + 2000);
+		push_elsewhere(false);
+		CHECK(coverage_merge_intents(row_of_table()).own == whole);
+		set_clocks(NOW + 3000);
+		if (further)
+			whole = append_commit() - 1;
+		CHECK_INT(push_part_log(&part, &(uint64_t){ 0 }), 0);
+		CHECK_INT(push_commit_part(&part), 0);
+		CHECK_INT(coverage_merge_intents(row_of_table()).own, whole);
+		stop(&p);
+	}
+}
+
 static int remove_table(struct archive *a, void *arg)
 {
 	(void)arg;
@@ -339,6 +372,7 @@ CHECK_MAIN(bench.cluster.level = FORMAT_LEVEL_MANIFEST;
 	X(a_long_push_commits_and_releases_as_it_goes)
 	X(the_first_backup_of_a_table_takes_one_commit_with_its_record_and_no_object_for_its_no_ops)
 	X(segments_may_overlap_those_of_a_faster_process)
+	X(a_slower_process_adds_no_intent_for_the_commits_that_a_faster_one_has_entered)
 	X(a_first_push_enters_the_definition_again_if_prune_has_removed_it)
 	X(the_floor_is_not_that_of_a_snapshot_which_another_has_displaced)
 	X(a_process_that_has_stood_still_gives_an_expired_table_no_times)
