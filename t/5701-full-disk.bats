@@ -10,7 +10,7 @@ on_disk() {
 	temp_dir
 	mkdir "$TEMP/small" "$TEMP/log"
 	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
-	export -f "${2?}" inside start start_host leave items delete_items is_rejected is_full overload fill has_event has_note has_trouble \
+	export -f "${2?}" inside describe_failure start start_host leave items delete_items is_rejected is_full overload fill has_event has_note has_trouble \
 		all_find_it_full has_short_logs shrink_disk_of_c pid_of post_once wait_for refute has_output
 	run unshare -m bash -ec 'inside "$@"' - "$@" 3>&-
 	assert_success
@@ -21,9 +21,17 @@ inside() {
 	mount -t tmpfs -o "size=$1" none "$TEMP/small"
 	mkdir "$DDB_HOME"
 	ln -s "$TEMP/log" "$DDB_HOME/log"
-	# du fails if compaction deletes a file meanwhile.
-	trap 'echo "last: $BASH_COMMAND"; df -m "$DDB_HOME"; du -sm "$DDB_HOME"/node-*/* || :; ddb down' EXIT
+	trap '[ $? -eq 0 ] || describe_failure "$BASH_COMMAND"; ddb down' EXIT
 	"${@:2}"
+}
+
+# The disk disappears with the namespace.
+describe_failure() { # COMMAND
+	echo "last: $1"
+	df -m "$DDB_HOME"
+	du -sm "$DDB_HOME"/node-*/* || : # compaction may delete a file meanwhile
+	ddb status || :
+	tail -n 20 "$TEMP"/log/node-*.log || :
 }
 
 start() { # REPLICAS [encrypted]; at the format level $LEVEL, if that is set
