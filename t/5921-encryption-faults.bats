@@ -214,15 +214,15 @@ rotate_on_full_disk() {
 
 # --- damage
 
-# Flips a byte in each page from this offset on.
+# Flips a byte in each page from this offset on, or one in so many bytes as $STRIDE says.
 damage() { # FIRST-OFFSET FILE...
 	local file
 	for file in "${@:2}"; do
-		/usr/bin/python3 - "$1" "$file" <<-'END'
+		/usr/bin/python3 - "$1" "$file" "${STRIDE:-4001}" <<-'END'
 			import sys
 			with open(sys.argv[2], "r+b") as f:
 			    data = bytearray(f.read())
-			    for at in range(int(sys.argv[1]), len(data.rstrip(b"\0")), 4001):
+			    for at in range(int(sys.argv[1]), len(data.rstrip(b"\0")), int(sys.argv[3])):
 			        data[at] ^= 255
 			    f.seek(0)
 			    f.write(data)
@@ -284,5 +284,6 @@ is_repaired_after_damage() { # FIRST-OFFSET PATTERN MESSAGE
 # bats test_tags=long
 @test "damage: so is the log" {
 	expect_death 'node-a exit 9' # it gives up its incarnation, and starts again
-	is_repaired_after_damage 10000 'wal/*.seg' 'the log has lost records'
+	# The node can do without the bodies of records, so the damage must be dense enough to hit a header near the end.
+	STRIDE=401 is_repaired_after_damage 10000 'wal/*.seg' 'the log has lost records'
 }
