@@ -158,6 +158,7 @@ rows() { # REGION
 	ddb --region $B region cut $C
 	wait_for grep -q 'has cut its link' "$DDB_HOME/regions/$C/log/relay.log"
 	ddb --region $B put notes '{"id": "late"}'
+	wait_for ddb get notes late # or this region could equal C before the item arrives, and B afterwards
 	run -4 scrub
 	assert_line --regexp "the link from ($B to $C|$C to $B) is cut"
 	assert_no_output findings
