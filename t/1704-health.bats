@@ -111,6 +111,7 @@ ready_is() { # STATUS TEXT
 	local id
 	cluster_start
 	ddb create music --key k:S
+	ddb put music '{"k":"a"}'                       # an empty table needs no object
 	id=$(ddb status --json | jq -r .cluster.cluster)
 	mkdir -p "$DDB_HOME/archive/$id"
 	: >"$DDB_HOME/archive/$id/t"                     # where the objects of tables belong
