@@ -245,6 +245,7 @@ all_work() { # [OPTION...]
 	ddb-archive drill items
 	from=$EPOCHREALTIME
 	large_items 1 2 | ddb load items
+	seq 1000 | sed "s/.*/{\"pk\":\"$KEY&\",\"w\":\"$VALUE\"}/" | ddb load items # the export sets their old versions aside
 	ddb-archive export items --bucket exports --incremental-from "$from"
 	compgen -G "$TEST_WRITES/*%etilqs_*"
 	compgen -G "$TEST_WRITES/*%changes.*"

@@ -9,11 +9,11 @@
 #include "export/export_changes.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/mem.h"
 #include "crypto/cipher.h"
 
@@ -29,7 +29,7 @@ struct changes {
 	struct key_hasher *hasher;
 	struct last_version *changed;
 	struct buf key, record;
-	FILE *file;
+	int file;
 	uint64_t file_bytes;
 	struct cipher *cipher;
 };
@@ -43,9 +43,10 @@ static int file_error(const struct changes *c)
 static int create_file(struct changes *c)
 {
 	char *name = mem_fmt("%s/changes.XXXXXX", c->a->home);
-	int fd = mkostemp(name, O_CLOEXEC);
-	int code = fd >= 0 && unlink(name) == 0 && (c->file = fdopen(fd, "w")) != NULL ? 0 : file_error(c);
+	int code;
 
+	c->file = mkostemp(name, O_CLOEXEC);
+	code = c->file >= 0 && unlink(name) == 0 ? 0 : file_error(c);
 	free(name);
 	return code;
 }
@@ -79,18 +80,18 @@ static int store_old(void *arg, struct bytes item)
 	            record + HEAD_BYTES);
 	last_version_set(c->changed, buf_view(&c->key), IN_FILE | c->file_bytes);
 	c->file_bytes += n;
-	return fwrite(record, n, 1, c->file) == 1 ? 0 : file_error(c);
+	return file_write_all(c->file, (struct bytes){ record, n }) == 0 ? 0 : file_error(c);
 }
 
 /* Sets the time and the old item, which is valid until the next call. */
 static int load_old(struct changes *c, uint64_t at, struct export_change *change)
 {
 	uint8_t head[HEAD_BYTES] = { 0 }, *room;
-	ssize_t got = pread(fileno(c->file), head, sizeof head, (off_t)at);
+	ssize_t got = pread(c->file, head, sizeof head, (off_t)at);
 	size_t n = load_u32(head + 8);
 
 	room = buf_room(&c->record, n);
-	if (got < 0 || (room != NULL && pread(fileno(c->file), room, n, (off_t)(at + HEAD_BYTES)) < 0))
+	if (got < 0 || (room != NULL && pread(c->file, room, n, (off_t)(at + HEAD_BYTES)) < 0))
 		return file_error(c);
 	if (room == NULL || n < CIPHER_TAG_BYTES ||
 	    !cipher_open(c->cipher, cipher_nonce_at(at), (struct bytes){ head, sizeof head }, (struct bytes){ room, n },
@@ -142,11 +143,11 @@ int export_changes_read(struct archive *a, const struct pitr *p, size_t group, u
 	if (code == 0)
 		code = pitr_items(a, p, group, from, store_old, &c);
 	if (code == 0)
-		code = fflush(c.file) == 0 ? pitr_items(a, p, group, until, report_new, &c) : file_error(&c);
+		code = pitr_items(a, p, group, until, report_new, &c);
 	if (code == 0)
 		code = report_deleted(&c);
-	if (c.file != NULL)
-		fclose(c.file);
+	if (c.file >= 0)
+		close(c.file);
 	cipher_free(c.cipher);
 	last_version_free(c.changed);
 	key_hasher_free(c.hasher);
