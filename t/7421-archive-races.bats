@@ -21,7 +21,9 @@ has_archived() { # ID
 	install_all "$DDB_TEST_BIN"
 	install_from "$DDB_ROOT/build/tsan/bin" ddb-archive
 	mkdir "$TEMP/races"
-	export PATH=$TEMP/bin:$PATH TSAN_OPTIONS="log_path=$TEMP/races/report exitcode=0 atexit_sleep_ms=0"
+	# libuv closes its pipes by a raw system call.  The sanitizer misses that, and blames the next thread that gets the descriptor.
+	echo 'race:^uv_pipe$' >"$TEMP/suppressions"
+	export PATH=$TEMP/bin:$PATH TSAN_OPTIONS="log_path=$TEMP/races/report exitcode=0 atexit_sleep_ms=0 suppressions=$TEMP/suppressions"
 	cluster_start --replicas 1
 	ddb config set archive-heartbeat 200ms
 	ddb create one --key id
