@@ -188,7 +188,7 @@ in_shell() { # SHELL TEXT
 		# Examples may have other commands behind or before a pipe.
 		others=$(comm -23 <(ddb help | awk '/^Commands/ { on = 1; next } on && /^ / { print $1 }' | sort) \
 			<(grep -oE '\bCm [a-z][a-z0-9-]*' "$page" | cut -c 4- | sort -u) | paste -sd '|')
-		mandoc -T ascii "$page" | sed -E "s/.\x08//g; s/\bddb( ($others)|-node|-scrub) [^|]*//g" >"$TEMP/text"
+		mandoc -T ascii "$page" | sed -E "s/.\x08//g; s/\bddb( ($others)|-node|-scrub|-archive) [^|]*//g" >"$TEMP/text"
 		grep -oE '\bCm [a-z][a-z0-9-]*' "$page" | sort -u | while read -r _ c; do
 			ddb help | grep -q "^  $c " || continue
 			ddb "$c" --help </dev/null || :
