@@ -149,7 +149,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "the archive's {{ $labels.check }} check is overdue, so damage would stay unnoticed"
-          action: "The agent's log says why.  `ddb-archive mend` runs the check now."
+          action: "The agent's log says why.  To run the check now, see mend in ddb-archive(8)."
 
       - alert: DdbBackupFailed
         expr: ddb_autoadmin_troubles{kind="backup"} > 0
