@@ -32,7 +32,7 @@ int last_run_record(const char *dir, const char *name, int code, uint64_t now, s
 	last_run_read(dir, name, out);
 	*out = (struct last_run){ (uint64_t)code, now, code == 0 ? now : out->done };
 	text = mem_fmt("exit %d\nran %" PRIu64 "\ndone %" PRIu64 "\n", code, out->ran, out->done);
-	result = file_replace(path, bytes_str(text), 0);
+	result = file_replace(path, bytes_str(text), FILE_TURNS);
 	free(text);
 	free(path);
 	return result;

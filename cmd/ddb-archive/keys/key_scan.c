@@ -52,7 +52,7 @@ static void save_cache(const char *path, const struct row_list *found)
 
 	row_list_encode(found, &data);
 	object_wrap(OBJECT_ZSTD, ITEM_EMPTY, buf_view(&data), &raw);
-	file_replace(path, buf_view(&raw), 0);
+	file_replace(path, buf_view(&raw), FILE_TURNS);
 	buf_fini(&raw);
 	buf_fini(&data);
 }

@@ -115,7 +115,7 @@ static int save(const struct archive *a, const struct key_usage *u)
 	int rc;
 
 	key_usage_put(&raw, u);
-	rc = file_replace(path, buf_view(&raw), 0);
+	rc = file_replace(path, buf_view(&raw), FILE_TURNS);
 	buf_fini(&raw);
 	free(path);
 	return rc == 0 ? 0 : DDB_EXIT_IO;

@@ -58,7 +58,7 @@ enum repo_result write_lock_test_server(struct repo *r)
 	if (!t->server_has_condition && r->kind->purge != NULL)
 		r->kind->purge(r, TEST_OBJECT); /* or each test leaves two versions of it */
 	if (t->note != NULL)                    /* if this fails, the next process repeats the test */
-		file_replace(t->note, t->server_has_condition ? BYTES_LIT(HAS_CONDITION) : BYTES_NONE, 0);
+		file_replace(t->note, t->server_has_condition ? BYTES_LIT(HAS_CONDITION) : BYTES_NONE, FILE_TURNS);
 	return REPO_OK;
 }
 
