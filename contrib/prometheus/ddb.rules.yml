@@ -149,7 +149,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "the archive's {{ $labels.check }} check is overdue, so damage would stay unnoticed"
-          action: "The agent's log says why.  To run the check now, see mend in ddb-archive(8)."
+          action: "`ddb-archive status` shows the last check, and the agent's log says why.  See mend in ddb-archive(8)."
 
       - alert: DdbBackupFailed
         expr: ddb_autoadmin_troubles{kind="backup"} > 0
