@@ -96,7 +96,7 @@ static uint64_t append_commit(void)
 {
 	uint64_t time = append(&fake[0], 0);
 
-	return fake[0].commit[fake[0].chosen] = time;
+	return fake[0].commit[fake[0].chosen] = time - 1;
 }
 
 /* A partition commits by itself during a long snapshot, and that commit has no proof. */
