@@ -32,6 +32,10 @@ PREFIX  ?= /usr/local
 DESTDIR ?=
 CC      := $(if $(filter default undefined,$(origin CC)),gcc,$(CC))
 
+# The sources are C23.  These are the oldest major versions of the compilers that make accepts.
+gcc_needed   := 16
+clang_needed := 22
+
 ifeq ($(MAKELEVEL)$(filter -j%,$(MAKEFLAGS)),0)
 MAKEFLAGS += -j$(shell nproc)
 endif
@@ -65,17 +69,22 @@ ld    := $(fast_linker)
 CFLAGS ?= -O1 -g1
 endif
 ifdef CLANG
-CC    := clang
+CC    := clang-$(clang_needed)
 build := build/clang
 bin   := build/clang/bin
 CFLAGS ?= -O0
 endif
 ifdef LIBFUZZER
-CC    := clang
+CC    := clang-$(clang_needed)
 build := build/libfuzzer
 bin   := build/libfuzzer/bin
 san   := -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 endif
+
+# The compiler's kind and major version, such as "gcc 16".  Its name may be just "cc", and clang defines __GNUC__, too.
+compiler := $(shell echo __clang_major__ __GNUC__ | $(CC) -E -P -x c - 2>/dev/null | \
+            sed -nE 's/^([0-9]+) .*/clang \1/p; s/^__clang_major__ ([0-9]+)$$/gcc \1/p')
+is_gcc   := $(filter gcc,$(compiler))
 
 # OPT=quick builds in a fraction of the time of OPT=full.  Each has its own folder of objects, so a change between them only links anew.
 # `make run` and `make lint` keep the choice of the last build.
@@ -104,7 +113,7 @@ apart := %/main.c %/host.c cmd/ddb-autoadmin/core.c cmd/ddb-node/node.c cmd/ddb-
 # request, and takes as long as compiling them.  Their object files have code for both ways of linking.
 whole := ddb-router ddb-node
 ifeq ($(OPT)$(SAN)$(TSAN)$(LIBFUZZER),full)
-fat   := $(if $(findstring gcc,$(CC)),-flto -ffat-lto-objects)
+fat   := $(if $(is_gcc),-flto -ffat-lto-objects)
 LTO   ?= auto
 endif
 lto    = $(if $(filter common/% $(whole:%=cmd/%/%),$(1)),$(fat))
@@ -122,7 +131,10 @@ warnings := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpo
 # Only the checks set WERROR: a newer compiler has new warnings.  Under sanitizers, gcc warns of much that is not so.
 werror    = $(if $(WERROR),$(if $(san),,-Werror))
 CFLAGS   ?= -O2 -g
-cflags    = -std=c11 -D_GNU_SOURCE -DDDB_VERSION='"$(release).0"' $(warnings) -fno-strict-aliasing \
+# Messages are unions, and their users rely on an initializer to clear the whole union, not only the member that it names.
+# clang always does that, and gcc only with this option.
+zeroing  := $(if $(is_gcc),-fzero-init-padding-bits=unions)
+cflags    = -std=c23 -D_GNU_SOURCE -DDDB_VERSION='"$(release).0"' $(warnings) -fno-strict-aliasing $(zeroing) \
             -fstack-protector-strong $(san) -I. -Icommon $(llhttp_include) $(CPPFLAGS) $(CFLAGS)
 # stack-size gives the threads of musl the stacks that those of glibc have.
 # mold 1.10 sometimes lets the RELRO segment reach into unmapped memory, and such a program does not start.
@@ -167,6 +179,10 @@ objects: $(call objects,$(product))
 compiling := $(filter-out clean run check check-strict check-all coverage soak lint format compile_commands.json deb image manifest dist,$(or $(MAKECMDGOALS),all))
 
 ifneq ($(compiling),)
+compilers := gcc $(gcc_needed) or clang $(clang_needed)
+$(if $(shell command -v $(firstword $(CC))),,$(error not installed: $(CC); ddb needs $(compilers), see "What building needs" in INSTALL))
+$(if $(shell [ "$(word 2,$(compiler))" -ge "$($(firstword $(compiler))_needed)" ] 2>/dev/null && echo yes),,$(error \
+     $(CC) is $(or $(compiler),an unknown compiler), but ddb needs $(compilers); name one with CC=, see "What building needs" in INSTALL))
 $(call stamp,$(obj)/flags,$(CC) $(shell $(CC) -dumpfullversion 2>&1) $(cflags) $(fat))
 $(call stamp,$(build)/linked,$(if $(filter build/quick,$(obj)),quick,full) $(ldflags) $(libs))
 $(call stamp,$(build)/whole,LTO=$(LTO))
@@ -180,7 +196,6 @@ advice   = $(if $(shell contrib/install-deps --missing build 2>/dev/null),`contr
            "What building needs" in INSTALL)
 ifneq ($(compiling),)
 ifeq ($(wildcard $(build)/headers),)
-$(if $(shell command -v $(firstword $(CC))),,$(error not installed: $(CC); $(advice)))
 missing := $(shell for h in $(headers); do $(CC) $(cflags) -include $$h -E -x c /dev/null >/dev/null 2>&1 || echo $$h; done)
 $(if $(missing),$(error not installed: $(missing); $(advice)))
 $(shell touch $(build)/headers)
@@ -325,6 +340,7 @@ $(addprefix $(bin)/,$(filter $(whole),$(programs))): $(build)/whole
 # ddb-web has the files of its page in it.
 page := $(sort $(wildcard $(foreach e,html css js svg,$(addprefix cmd/ddb-web/page/,*.$(e) */*.$(e) */*/*.$(e)))))
 $(if $(compiling),$(call stamp,$(obj)/page.list,$(page)))
+$(obj)/page.o: cflags += --embed-dir=.
 $(obj)/page.o: cmd/ddb-web/embed $(page) $(obj)/page.list $(obj)/flags
 	$(call quiet,cc)sh $< cmd/ddb-web/page $(page) >$(@:.o=.c) || exit; $(call compile,$(@:.o=.c))
 $(bin)/ddb-web: $(obj)/page.o

@@ -8,11 +8,12 @@ teardown() {
 
 # bats test_tags=long
 @test "the NEON kernel passes the unit test of the kernels, with the same bits" {
-	need aarch64-linux-gnu-gcc gcc-aarch64-linux-gnu
+	need clang-22 clang-22
+	need aarch64-linux-gnu-gcc gcc-aarch64-linux-gnu # for its linker and libraries
 	need qemu-aarch64 qemu-user
 	temp_dir
 	cd "$DDB_ROOT"
-	aarch64-linux-gnu-gcc -std=c11 -O2 -Wall -Wextra -Werror -static -I. -It/unit -Icmd/ddb-node -o "$TEMP/kernels" \
+	clang-22 --target=aarch64-linux-gnu -std=c23 -O2 -Wall -Wextra -Werror -static -I. -It/unit -Icmd/ddb-node -o "$TEMP/kernels" \
 		{cmd,t/unit}/ddb-node/service/vector/vector_kernel.c -lm
 	run -0 qemu-aarch64 "$TEMP/kernels"
 	assert_line "# the fastest kernel is neon"

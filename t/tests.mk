@@ -59,7 +59,7 @@ $(test_objects): CFLAGS += -DCHECK_SHORT
 endif
 ifdef SAN
 # For the following code, compiling takes longer than running.  A check of an address compiles faster as a call than inline.
-by_calls := $(if $(findstring gcc,$(CC)),--param=asan-instrumentation-with-call-threshold=0)
+by_calls := $(if $(is_gcc),--param=asan-instrumentation-with-call-threshold=0)
 $(foreach p,$(waiting) ddb-router,$(obj)/cmd/$(p)/%.o): CFLAGS += -O0 $(by_calls)
 $(foreach p,ddb-autoadmin ddb-node ddb-relay,$(obj)/cmd/$(p)/%.o): CFLAGS += -Og
 # A unit test's own code has only its addresses checked.  The tests of http/ include the product's sources.
@@ -68,7 +68,7 @@ $(filter-out $(obj)/t/fuzz/% $(obj)/t/unit/common/http/%,$(test_objects)): CFLAG
 $(obj)/t/unit/ddb-gac/shares.o $(obj)/cmd/ddb-router/throttle/unity.o: CFLAGS += -O1
 # With gcc's shared libraries, UBSan ignores log_path, and t/deaths would miss its reports.  t/tools/preload/deaths.c looks for leaks.
 # A program at a fixed address starts faster, because the data of UBSan needs no relocation.
-$(addprefix $(bin)/,$(programs)): LDFLAGS += $(if $(findstring gcc,$(CC)),-static-libasan -static-libubsan) \
+$(addprefix $(bin)/,$(programs)): LDFLAGS += $(if $(is_gcc),-static-libasan -static-libubsan) \
 	-no-pie -Wl,--export-dynamic-symbol=__lsan_do_recoverable_leak_check
 endif
 

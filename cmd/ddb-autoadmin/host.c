@@ -128,7 +128,7 @@ static bool env_call(void *ctx, uint32_t peer, uint64_t id, unsigned type, struc
 	return true;
 }
 
-_Static_assert(REPLY_CLIENTS_MAX >= NET_CONNS_MAX, "every connected process must be able to report and to follow");
+static_assert(REPLY_CLIENTS_MAX >= NET_CONNS_MAX, "every connected process must be able to report and to follow");
 
 static void env_reply(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {

@@ -10,7 +10,6 @@
 #ifndef BENCH_BENCH_ENGINE_H
 #define BENCH_BENCH_ENGINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

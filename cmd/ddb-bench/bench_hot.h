@@ -6,7 +6,6 @@
 #ifndef BENCH_BENCH_HOT_H
 #define BENCH_BENCH_HOT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

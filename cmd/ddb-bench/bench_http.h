@@ -7,7 +7,6 @@
 #ifndef BENCH_BENCH_HTTP_H
 #define BENCH_BENCH_HTTP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -8,7 +8,6 @@
 #ifndef BENCH_BENCH_PLAN_H
 #define BENCH_BENCH_PLAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -8,7 +8,6 @@
 #define CANARY_CANARY_H
 
 #include <pthread.h>
-#include <stdbool.h>
 
 #include "alarm.h"
 #include "probe.h"

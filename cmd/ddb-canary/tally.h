@@ -8,7 +8,6 @@
 #ifndef CANARY_TALLY_H
 #define CANARY_TALLY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

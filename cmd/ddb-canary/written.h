@@ -7,7 +7,6 @@
 #ifndef CANARY_WRITTEN_H
 #define CANARY_WRITTEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct written {

@@ -8,7 +8,6 @@
 #ifndef NODE_BATCHING_H
 #define NODE_BATCHING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BATCHING_PERIOD_US 100000u

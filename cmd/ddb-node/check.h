@@ -5,7 +5,6 @@
 #ifndef NODE_CHECK_H
 #define NODE_CHECK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -16,7 +16,7 @@
 #define STORE_FILES_MAX 65536u
 #define FILES_OURS 64 /* descriptors for everything but stores */
 
-_Static_assert(FILES_OURS + 2 <= DAEMON_FILES_MIN, "both threads can always open a run");
+static_assert(FILES_OURS + 2 <= DAEMON_FILES_MIN, "both threads can always open a run");
 
 /* --- what the core needs ------------------------------------------------------------------------------------------ */
 

@@ -5,7 +5,6 @@
 #ifndef NODE_WAKEUP_H
 #define NODE_WAKEUP_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 struct wakeup {

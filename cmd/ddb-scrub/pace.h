@@ -5,7 +5,6 @@
 #ifndef SCRUB_PACE_H
 #define SCRUB_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A pass verifies everything once. */

@@ -17,8 +17,8 @@
 #define FORMAT 1
 #define FILE_BYTES_MAX 8192 /* file_read needs room for a further piece of 4 KB */
 
-_Static_assert(ACCESS_SEAL_OVERHEAD == 1 + CIPHER_VALUE_OVERHEAD, "the format of what is sealed");
-_Static_assert(ACCESS_SEAL_KEY_BYTES == CIPHER_KEY_BYTES, "the file is a key_list of one key");
+static_assert(ACCESS_SEAL_OVERHEAD == 1 + CIPHER_VALUE_OVERHEAD, "the format of what is sealed");
+static_assert(ACCESS_SEAL_KEY_BYTES == CIPHER_KEY_BYTES, "the file is a key_list of one key");
 
 /* --- the file ----------------------------------------------------------------------------------------------------- */
 

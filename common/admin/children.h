@@ -5,7 +5,6 @@
 #ifndef COMMON_ADMIN_CHILDREN_H
 #define COMMON_ADMIN_CHILDREN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -6,8 +6,6 @@
 #ifndef COMMON_ADMIN_PROGRAMS_H
 #define COMMON_ADMIN_PROGRAMS_H
 
-#include <stdbool.h>
-
 #include "admin/children.h"
 
 int programs_begin(const char *home);     /* `ddb up` empties the file.  0, or -1 after logging why */

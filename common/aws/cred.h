@@ -13,7 +13,6 @@
 #ifndef COMMON_AWS_CRED_H
 #define COMMON_AWS_CRED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "aws/profile.h"

@@ -5,8 +5,6 @@
 #ifndef COMMON_AWS_S3_XML_H
 #define COMMON_AWS_S3_XML_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 #define S3_XML_TEXT_BYTES_MAX 4096

@@ -6,8 +6,6 @@
 #ifndef COMMON_AWS_SERVICE_HOST_H
 #define COMMON_AWS_SERVICE_HOST_H
 
-#include <stdbool.h>
-
 /* Vector search is a part of DynamoDB's API, but has hosts of its own. */
 enum service { SERVICE_DYNAMODB, SERVICE_STREAMS, SERVICE_SEARCH, SERVICE_STS, SERVICE_S3 };
 

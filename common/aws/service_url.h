@@ -5,8 +5,6 @@
 #ifndef COMMON_AWS_SERVICE_URL_H
 #define COMMON_AWS_SERVICE_URL_H
 
-#include <stdbool.h>
-
 #define SERVICE_URL_BYTES_MAX 1024
 
 struct service_url {

@@ -9,7 +9,6 @@
 #ifndef COMMON_AWS_SIGV4_H
 #define COMMON_AWS_SIGV4_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

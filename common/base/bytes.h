@@ -6,7 +6,6 @@
 #ifndef COMMON_BASE_BYTES_H
 #define COMMON_BASE_BYTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

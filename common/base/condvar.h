@@ -5,7 +5,6 @@
 #define COMMON_BASE_CONDVAR_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 void condvar_init(pthread_cond_t *c);

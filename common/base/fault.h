@@ -11,8 +11,6 @@
 #ifndef COMMON_BASE_FAULT_H
 #define COMMON_BASE_FAULT_H
 
-#include <stdbool.h>
-
 #define FAULT_MAX 16 /* faults armed at once */
 
 extern bool fault_armed; /* written by fault_arm alone */

@@ -95,8 +95,8 @@ static void encrypt_block(const uint8_t in[AES_BLOCK_SIZE], uint8_t out[AES_BLOC
 void hash_gmac(struct bytes v, uint8_t out[HASH_GMAC_BYTES])
 {
 	static const uint8_t zeros[AES_BLOCK_SIZE];
-	static _Thread_local GCM128_CONTEXT *gcm;
-	static _Thread_local AES_KEY key;
+	static thread_local GCM128_CONTEXT *gcm;
+	static thread_local AES_KEY key;
 
 	if (gcm == NULL) {
 		AES_set_encrypt_key(zeros, 8 * sizeof zeros, &key);

@@ -25,7 +25,7 @@ static enum { STYLE_PLAIN, STYLE_JOURNAL, STYLE_FILE } log_style;
 static void (*log_error_hook)(const char *text, size_t n);
 static _Atomic int log_most = LOG_LEVEL_INFO;
 static _Atomic bool log_passing; /* the terminal's last line is a progress line */
-static _Thread_local bool log_muted;
+static thread_local bool log_muted;
 static char log_denial[128];
 
 /* An inherited JOURNAL_STREAM does not apply if stderr has been redirected since. */

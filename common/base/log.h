@@ -11,7 +11,6 @@
 #ifndef COMMON_BASE_LOG_H
 #define COMMON_BASE_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

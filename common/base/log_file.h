@@ -5,8 +5,6 @@
 #ifndef COMMON_BASE_LOG_FILE_H
 #define COMMON_BASE_LOG_FILE_H
 
-#include <stdbool.h>
-
 #define LOG_FILE_BYTES_MAX (16 << 20)
 #define LOG_FILE_ENV "DDB_LOG_FILE" /* the path, for the programs that inherit the file */
 

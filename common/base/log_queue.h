@@ -26,6 +26,6 @@ uint64_t log_queue_lost(void); /* lines, since the start of the process */
 
 /* Wait until all is written, or the present write is LOG_QUEUE_FLUSH_US old.  exit(3) does this by itself. */
 void log_queue_flush(void);
-_Noreturn void log_queue_exit(int code); /* flush, then _exit */
+[[noreturn]] void log_queue_exit(int code); /* flush, then _exit */
 
 #endif

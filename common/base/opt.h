@@ -33,7 +33,6 @@
 #ifndef COMMON_BASE_OPT_H
 #define COMMON_BASE_OPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

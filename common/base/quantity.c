@@ -1,5 +1,6 @@
 #include "base/quantity.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -54,7 +55,7 @@ static bool take_digits(const char **s, uint64_t *v)
 	if (!text_is_digit(**s))
 		return false;
 	for (; text_is_digit(**s); ++*s)
-		if (__builtin_mul_overflow(*v, 10, v) || __builtin_add_overflow(*v, **s - '0', v))
+		if (ckd_mul(v, *v, 10) || ckd_add(v, *v, **s - '0'))
 			return false;
 	return true;
 }
@@ -110,12 +111,12 @@ static bool add_term(wide *sum, struct decimal d, uint64_t factor)
 	wide term = (wide)d.digits * factor;
 
 	for (; d.exponent > 0; d.exponent--)
-		if (__builtin_mul_overflow(term, 10u, &term))
+		if (ckd_mul(&term, term, 10u))
 			return false;
 	for (; d.exponent < 0; d.exponent++, term /= 10)
 		if (factor == 1 && term % 10 != 0)
 			return false;
-	return (term > 0 || d.digits == 0) && !__builtin_add_overflow(*sum, term, sum);
+	return (term > 0 || d.digits == 0) && !ckd_add(sum, *sum, term);
 }
 
 static bool parse(const char *s, const struct spelling *units, uint64_t resolution, uint64_t *out)

@@ -9,7 +9,6 @@
 #ifndef COMMON_BASE_QUANTITY_H
 #define COMMON_BASE_QUANTITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Whole strings only, without a sign or outer blanks.  False leaves the result unchanged. */

@@ -8,7 +8,6 @@
 
 #include <pthread.h>
 #include <signal.h>
-#include <stdbool.h>
 
 struct signals {
 	int fd;     /* readable from the first signal until signals_asked is called; -1: not open */

@@ -10,7 +10,6 @@
 #ifndef COMMON_BASE_TIMESTAMP_H
 #define COMMON_BASE_TIMESTAMP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

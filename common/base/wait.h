@@ -12,7 +12,6 @@
 #ifndef COMMON_BASE_WAIT_H
 #define COMMON_BASE_WAIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/backoff.h"

@@ -24,7 +24,6 @@
 #ifndef COMMON_CLIENT_CLIENT_H
 #define COMMON_CLIENT_CLIENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "aws/cred.h"

@@ -8,7 +8,6 @@
 
 #define CURL_DISABLE_DEPRECATION /* the successor of CURLOPT_PROTOCOLS needs 7.85 */
 #include <curl/curl.h>
-#include <stdbool.h>
 
 #include "http/httpmsg.h"
 
@@ -17,31 +16,31 @@
 
 /* The types come from curl's own declarations, so that a change there is a compiler error here. */
 struct client_libcurl {
-	__typeof__(&curl_global_init) global_init;
-	__typeof__(&curl_easy_init) init;
+	typeof(&curl_global_init) global_init;
+	typeof(&curl_easy_init) init;
 	CURLcode (*setopt)(CURL *, CURLoption, ...);
-	__typeof__(&curl_easy_perform) perform;
+	typeof(&curl_easy_perform) perform;
 	CURLcode (*getinfo)(CURL *, CURLINFO, ...);
-	__typeof__(&curl_version_info) version_info;
-	__typeof__(&curl_easy_strerror) strerror;
-	__typeof__(&curl_easy_reset) reset;
-	__typeof__(&curl_easy_cleanup) cleanup;
-	__typeof__(&curl_getdate) getdate;
-	__typeof__(&curl_url) url;
-	__typeof__(&curl_url_set) url_set;
-	__typeof__(&curl_url_get) url_get;
-	__typeof__(&curl_url_cleanup) url_cleanup;
-	__typeof__(&curl_free) free;
-	__typeof__(&curl_slist_append) append;
-	__typeof__(&curl_slist_free_all) free_all;
-	__typeof__(&curl_multi_init) multi_init;
+	typeof(&curl_version_info) version_info;
+	typeof(&curl_easy_strerror) strerror;
+	typeof(&curl_easy_reset) reset;
+	typeof(&curl_easy_cleanup) cleanup;
+	typeof(&curl_getdate) getdate;
+	typeof(&curl_url) url;
+	typeof(&curl_url_set) url_set;
+	typeof(&curl_url_get) url_get;
+	typeof(&curl_url_cleanup) url_cleanup;
+	typeof(&curl_free) free;
+	typeof(&curl_slist_append) append;
+	typeof(&curl_slist_free_all) free_all;
+	typeof(&curl_multi_init) multi_init;
 	CURLMcode (*multi_setopt)(CURLM *, CURLMoption, ...);
-	__typeof__(&curl_multi_add_handle) multi_add;
-	__typeof__(&curl_multi_remove_handle) multi_remove;
-	__typeof__(&curl_multi_assign) multi_assign;
-	__typeof__(&curl_multi_socket_action) multi_act;
-	__typeof__(&curl_multi_info_read) multi_info;
-	__typeof__(&curl_multi_cleanup) multi_cleanup;
+	typeof(&curl_multi_add_handle) multi_add;
+	typeof(&curl_multi_remove_handle) multi_remove;
+	typeof(&curl_multi_assign) multi_assign;
+	typeof(&curl_multi_socket_action) multi_act;
+	typeof(&curl_multi_info_read) multi_info;
+	typeof(&curl_multi_cleanup) multi_cleanup;
 };
 
 /*

@@ -225,7 +225,7 @@ void host_keys_guard_core(const char *home)
 
 /* --- loading them into the keyring -------------------------------------------------------------------------------- */
 
-static _Thread_local bool hurried;
+static thread_local bool hurried;
 
 static struct {
 	pthread_mutex_t lock;

@@ -19,7 +19,7 @@
 
 enum { STAMP_AT = sizeof MAGIC - 1, TEXT_AT = STAMP_AT + KEYRING_STAMP_BYTES, SUM_BYTES = 4 };
 
-_Static_assert(SEALED_FILE_OVERHEAD == TEXT_AT + CIPHER_TAG_BYTES + SUM_BYTES, "the format");
+static_assert(SEALED_FILE_OVERHEAD == TEXT_AT + CIPHER_TAG_BYTES + SUM_BYTES, "the format");
 
 /* --- the format */
 

@@ -5,7 +5,6 @@
 #ifndef COMMON_DATA_CAPACITY_H
 #define COMMON_DATA_CAPACITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* One unit for each 4 KB or part of it, at least one; half of that for an eventually consistent read. */

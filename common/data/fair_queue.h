@@ -10,7 +10,6 @@
 #ifndef COMMON_BASE_FAIR_QUEUE_H
 #define COMMON_BASE_FAIR_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

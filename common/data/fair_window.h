@@ -11,7 +11,6 @@
 #ifndef COMMON_DATA_FAIR_WINDOW_H
 #define COMMON_DATA_FAIR_WINDOW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

@@ -9,7 +9,6 @@
 #ifndef COMMON_DATA_ITEM_VERSION_H
 #define COMMON_DATA_ITEM_VERSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct item_version {

@@ -11,7 +11,6 @@
 #ifndef COMMON_DATA_TOKEN_BUCKET_H
 #define COMMON_DATA_TOKEN_BUCKET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TOKEN_BUCKET_BURST_S 300

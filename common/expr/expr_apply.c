@@ -288,7 +288,7 @@ static bool finish(struct update *u, struct bytes base, struct buf *out)
 	return ok;
 }
 
-_Static_assert(EXPR_PROG_ACTIONS_MAX <= ITEM_EDITS_MAX, "an action makes an edit");
+static_assert(EXPR_PROG_ACTIONS_MAX <= ITEM_EDITS_MAX, "an action makes an edit");
 
 enum expr_result expr_apply_update(struct bytes prog, struct bytes old, struct bytes key, struct buf *out,
                                    const char **message)

@@ -48,8 +48,8 @@ static const char *exceeded(const struct writer *w, enum expr_kind kind)
 	return NULL;
 }
 
-_Static_assert(EXPR_PROG_ACTIONS_MAX == 2048 && EXPR_PROG_CODE_MAX == 65535 && EXPR_PROGRAM_BYTES_MAX == 4194304,
-               "the messages above");
+static_assert(EXPR_PROG_ACTIONS_MAX == 2048 && EXPR_PROG_CODE_MAX == 65535 && EXPR_PROGRAM_BYTES_MAX == 4194304,
+              "the messages above");
 
 static void put_program(const struct writer *w, enum expr_kind kind, struct buf *out)
 {
@@ -183,9 +183,9 @@ static void emit_test(struct writer *w, const struct expr_node *n)
 		emit_operand(w, kid);
 }
 
-_Static_assert(EXPR_T_GE - EXPR_T_EQ == EXPR_C_GE - EXPR_C_EQ && EXPR_T_NE - EXPR_T_EQ == EXPR_C_NE - EXPR_C_EQ &&
-                       EXPR_T_LT - EXPR_T_EQ == EXPR_C_LT - EXPR_C_EQ && EXPR_T_GT - EXPR_T_EQ == EXPR_C_GT - EXPR_C_EQ,
-               "comparisons are in the same order in both");
+static_assert(EXPR_T_GE - EXPR_T_EQ == EXPR_C_GE - EXPR_C_EQ && EXPR_T_NE - EXPR_T_EQ == EXPR_C_NE - EXPR_C_EQ &&
+                      EXPR_T_LT - EXPR_T_EQ == EXPR_C_LT - EXPR_C_EQ && EXPR_T_GT - EXPR_T_EQ == EXPR_C_GT - EXPR_C_EQ,
+              "comparisons are in the same order in both");
 
 /* The recursion is at most EXPR_OPERATORS_MAX deep. */
 static void emit_condition(struct writer *w, uint16_t node)

@@ -109,7 +109,7 @@ static bool types_in(struct expr_resolve *r, const struct expr_node *n, size_t f
 #define SIZED "\x01\x03\x07\x08\x09\x0a\x0b" /* ITEM_S ITEM_B ITEM_SS ITEM_NS ITEM_BS ITEM_L ITEM_M */
 #define HOLDERS "\x01\x03\x07\x08\x09\x0a"   /* ITEM_S ITEM_B ITEM_SS ITEM_NS ITEM_BS ITEM_L */
 
-_Static_assert(ITEM_S == 1 && ITEM_N == 2 && ITEM_B == 3 && ITEM_SS == 7 && ITEM_M == 11, "the strings above");
+static_assert(ITEM_S == 1 && ITEM_N == 2 && ITEM_B == 3 && ITEM_SS == 7 && ITEM_M == 11, "the strings above");
 
 static bool attribute_type(struct expr_resolve *r, const struct expr_node *n)
 {

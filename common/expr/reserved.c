@@ -66,7 +66,7 @@ static const char *const words[] = {
 };
 /* clang-format on */
 
-_Static_assert(ARRAY_LEN(words) == RESERVED_N, "the documentation lists RESERVED_N words");
+static_assert(ARRAY_LEN(words) == RESERVED_N, "the documentation lists RESERVED_N words");
 
 const char *reserved_at(size_t i)
 {

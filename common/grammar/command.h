@@ -18,7 +18,7 @@ extern const struct command command_table[]; /* ends with a NULL name */
 
 const struct command *command_find(const char *word); /* also by a synonym; NULL: there is none */
 /* Become that program of our directory.  PATH is not searched, because it may lead to another version. */
-_Noreturn void command_exec(const char *program, const char *const *argv);
+[[noreturn]] void command_exec(const char *program, const char *const *argv);
 
 /*
  * As opt_parse, followed by target_check for a command ON_HOME.  One with --port calls that itself, when it knows its

@@ -11,7 +11,6 @@
 #ifndef COMMON_HOME_AVAILABILITY_H
 #define COMMON_HOME_AVAILABILITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

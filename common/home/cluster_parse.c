@@ -120,7 +120,7 @@ static const char *parse_node(struct parse *p)
 	return NULL;
 }
 
-_Static_assert(ENDPOINT_SIBLINGS_MAX == 128, "the refusal names the limit");
+static_assert(ENDPOINT_SIBLINGS_MAX == 128, "the refusal names the limit");
 
 static const char *parse_host_numbers(struct parse *p, struct cluster_host *host)
 {

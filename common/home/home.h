@@ -18,7 +18,6 @@
 #ifndef COMMON_HOME_HOME_H
 #define COMMON_HOME_HOME_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "home/cluster.h"

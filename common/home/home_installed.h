@@ -5,8 +5,6 @@
 #ifndef COMMON_HOME_HOME_INSTALLED_H
 #define COMMON_HOME_HOME_INSTALLED_H
 
-#include <stdbool.h>
-
 #define HOME_INSTALLED "/var/lib/ddb"
 #define HOME_INSTALLED_MARK "/etc/ddb/joined" /* --service has made a host there; it outlives that disk */
 

@@ -7,7 +7,6 @@
 #ifndef COMMON_HOME_HOME_MEMORY_H
 #define COMMON_HOME_HOME_MEMORY_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define HOME_MEMORY_PREFIX "ddb-in-memory-"

@@ -2,7 +2,6 @@
 #ifndef COMMON_HOME_HOME_OWNER_H
 #define COMMON_HOME_HOME_OWNER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

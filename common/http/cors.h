@@ -5,8 +5,6 @@
 #ifndef COMMON_HTTP_CORS_H
 #define COMMON_HTTP_CORS_H
 
-#include <stdbool.h>
-
 #include "http/httpmsg.h"
 #include "http/origin_check.h"
 

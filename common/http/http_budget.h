@@ -8,7 +8,6 @@
 #ifndef COMMON_HTTP_HTTP_BUDGET_H
 #define COMMON_HTTP_HTTP_BUDGET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

@@ -7,7 +7,6 @@
 #ifndef COMMON_HTTP_HTTPMSG_H
 #define COMMON_HTTP_HTTPMSG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

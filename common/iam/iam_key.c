@@ -8,7 +8,7 @@
 #define SERVICE "dynamodb:"
 #define LEADING_KEYS_ALIAS SERVICE "FirstPartitionKeyValues"
 
-_Static_assert(IAM_KEYS < 64, "a set of keys has 64 bits");
+static_assert(IAM_KEYS < 64, "a set of keys has 64 bits");
 
 /* A name that ends in a slash is followed by a tag's key. */
 static const char *const key_names[IAM_KEYS] = {

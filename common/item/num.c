@@ -1,6 +1,7 @@
 #include "item/num.h"
 
 #include <assert.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -78,8 +79,7 @@ static bool parse_exponent(const uint8_t *p, const uint8_t *end, int64_t *out)
 	if (p == end)
 		return false;
 	for (*out = 0; p < end; p++)
-		if (*p < '0' || *p > '9' || __builtin_mul_overflow(*out, 10, out) ||
-		    __builtin_add_overflow(*out, sign * (*p - '0'), out))
+		if (*p < '0' || *p > '9' || ckd_mul(out, *out, 10) || ckd_add(out, *out, sign * (*p - '0')))
 			return false;
 	return true;
 }

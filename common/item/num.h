@@ -8,8 +8,6 @@
 #ifndef COMMON_ITEM_NUM_H
 #define COMMON_ITEM_NUM_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 #define NUM_DIGITS_MAX 38

@@ -42,7 +42,7 @@ static void derive_keys(struct bytes secret, struct join_token *t)
 
 static struct bytes view_of(const struct join_token_ends *e)
 {
-	_Static_assert(sizeof *e == 2 * CLUSTER_KEY_BYTES, "the ends have no padding");
+	static_assert(sizeof *e == 2 * CLUSTER_KEY_BYTES, "the ends have no padding");
 	return (struct bytes){ (const uint8_t *)e, sizeof *e };
 }
 

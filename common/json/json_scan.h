@@ -5,7 +5,6 @@
 #define COMMON_JSON_JSON_SCAN_H
 
 #include <endian.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

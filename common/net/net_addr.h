@@ -11,7 +11,6 @@
 #define COMMON_NET_NET_ADDR_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 #include <sys/stat.h>

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "net/net_core.h"
 
-_Static_assert(NET_REQUESTS_MAX <= NET_IDS_MAX, "a request id has room for every index");
+static_assert(NET_REQUESTS_MAX <= NET_IDS_MAX, "a request id has room for every index");
 
 static struct net_call *enlist(struct net_peer *p)
 {

@@ -7,7 +7,6 @@
 #ifndef COMMON_NET_NET_LOSS_H
 #define COMMON_NET_NET_LOSS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define NET_LOSS_QUIET_S 10 /* after so long without a loss, all are forgotten */

@@ -6,7 +6,6 @@
 #ifndef COMMON_NET_NET_REPORT_H
 #define COMMON_NET_NET_REPORT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "net/net_path.h"

@@ -19,9 +19,9 @@ struct tcp_counts {
 	uint32_t delivered;
 };
 
-_Static_assert(offsetof(struct tcp_counts, rtt) == 68 && offsetof(struct tcp_counts, data_segs_out) == 156 &&
-                       offsetof(struct tcp_counts, delivered) == 192,
-               "the kernel's layout");
+static_assert(offsetof(struct tcp_counts, rtt) == 68 && offsetof(struct tcp_counts, data_segs_out) == 156 &&
+                      offsetof(struct tcp_counts, delivered) == 192,
+              "the kernel's layout");
 
 /*
  * A packet is lost if it was sent, has not arrived, and is not on its way.  The count of retransmissions would be

@@ -5,7 +5,6 @@
 #ifndef COMMON_NET_NET_TCP_H
 #define COMMON_NET_NET_TCP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct net_tcp {

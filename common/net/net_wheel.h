@@ -7,7 +7,6 @@
 #ifndef COMMON_NET_NET_WHEEL_H
 #define COMMON_NET_NET_WHEEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

@@ -9,7 +9,6 @@
 #define COMMON_NET_PORT_SHARE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PORT_SHARE_ROUTERS_MAX 64
@@ -18,9 +17,9 @@
 #define PORT_SHARE_BALANCE_MS 1000             /* each router gets a PORT_SHARE_SHED so often */
 #define PORT_SHARE_TABLE_SLOTS 16384
 
-struct port_share_router {                   /* written by that router; the supervisor clears it before each start */
-	_Alignas(64) _Atomic uint32_t turns; /* of its loop; the count stands still if it hangs */
-	_Atomic uint32_t closed;             /* connections that it has closed or passed back */
+struct port_share_router {                  /* written by that router; the supervisor clears it before each start */
+	alignas(64) _Atomic uint32_t turns; /* of its loop; the count stands still if it hangs */
+	_Atomic uint32_t closed;            /* connections that it has closed or passed back */
 };
 
 struct port_share_board {

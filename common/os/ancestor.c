@@ -1,6 +1,5 @@
 #include "os/ancestor.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

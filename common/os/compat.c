@@ -135,7 +135,7 @@ struct kernel_dirent {
 /* opendir would allocate, which is not safe after a fork. */
 static bool close_listed(int first)
 {
-	_Alignas(struct kernel_dirent) char list[4096];
+	alignas(struct kernel_dirent) char list[4096];
 	int dir = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	long n;
 

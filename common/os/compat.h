@@ -7,7 +7,6 @@
 #ifndef COMMON_OS_COMPAT_H
 #define COMMON_OS_COMPAT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -5,7 +5,6 @@
 #ifndef COMMON_OS_DISKFREE_H
 #define COMMON_OS_DISKFREE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define DISKFREE_NODES 3u                     /* so many may share any disk: the replicas of one home */

@@ -6,7 +6,6 @@
 #ifndef COMMON_OS_ENDPOINT_H
 #define COMMON_OS_ENDPOINT_H
 
-#include <stdbool.h>
 #include <sys/socket.h>
 
 #define ENDPOINT_HOST_BYTES 256

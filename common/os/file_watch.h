@@ -7,7 +7,6 @@
 #ifndef COMMON_OS_FILE_WATCH_H
 #define COMMON_OS_FILE_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

@@ -8,7 +8,6 @@
 #ifndef COMMON_OS_LAST_RUN_H
 #define COMMON_OS_LAST_RUN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct last_run {

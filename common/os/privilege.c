@@ -127,7 +127,7 @@ static bool set_ids(const struct privilege *to)
 	return ok;
 }
 
-static _Noreturn void stop_as_wrong_user(void)
+[[noreturn]] static void stop_as_wrong_user(void)
 {
 	log_err("cannot give up the privileges of root: %m");
 	_exit(DDB_EXIT_IO);

@@ -6,7 +6,6 @@
 #ifndef COMMON_OS_PROC_H
 #define COMMON_OS_PROC_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct proc_stat {

@@ -7,7 +7,6 @@
 #define COMMON_OS_SECRET_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #define SECRET_WHY_MAX 200

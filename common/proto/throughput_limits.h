@@ -5,7 +5,6 @@
 #ifndef COMMON_PROTO_THROUGHPUT_LIMITS_H
 #define COMMON_PROTO_THROUGHPUT_LIMITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define THROUGHPUT_LIMITS_MAX 1000000000000

@@ -9,7 +9,6 @@
 #ifndef COMMON_SAFETY_SAFETY_H
 #define COMMON_SAFETY_SAFETY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SAFETY_REPLICAS_MAX 16u

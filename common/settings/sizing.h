@@ -6,7 +6,6 @@
 #define COMMON_SETTINGS_SIZING_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "os/resources.h"
 

@@ -11,9 +11,14 @@ from base import CACHE, Arch, Failure, fresh, run
 
 # From conda-forge.  expat is there for its headers, which serve both processors.
 TOOLS = ["patchelf=0.19.2", "expat=2.8.5"]
-GCC, GLIBC = "15.2.0", "2.28"
-LIBRARIES = ["libdeflate=1.25", "libexpat=2.8.5", "libuv=1.52.1", "libzlib=1.3.2", "openssl=3.6.5", "yaml=0.2.5", "zlib=1.3.2", "zstd=1.5.7"]
-SQLITE = {"x86_64": "libsqlite=3.53.4=h0737f62_103", "aarch64": "libsqlite=3.51.2=h022381a_0"}      # the builds without ICU
+GLIBC = "2.28"
+LIBRARIES = ["libexpat=2.8.5", "libuv=1.52.1", "libzlib=1.3.2", "yaml=0.2.5", "zlib=1.3.2", "zstd=1.5.7"]
+# These are the newest versions with which each processor's build has been tested.  The builds of SQLite are those without ICU.
+GCC = {"x86_64": "16.2.0", "aarch64": "15.2.0"}
+LIBRARIES_OF = {
+    "x86_64": ["libdeflate=1.26", "openssl=4.0.1", "libsqlite=3.54.1=h0737f62_100"],
+    "aarch64": ["libdeflate=1.25", "openssl=3.6.5", "libsqlite=3.53.4=hd26f1b6_102"],
+}
 
 # From this release of Debian, whichever the machine runs.  Only headers and C sources are used.
 SUITE = "bookworm"
@@ -55,7 +60,7 @@ def tools() -> Path:
 
 
 def compiler(arch: Arch) -> Path:
-    return conda(f"compiler-{arch.name}", [f"gcc_impl_{arch.conda}={GCC}", f"sysroot_{arch.conda}={GLIBC}"])
+    return conda(f"compiler-{arch.name}", [f"gcc_impl_{arch.conda}={GCC[arch.name]}", f"sysroot_{arch.conda}={GLIBC}"])
 
 
 def tool(arch: Arch, name: str) -> Path:
@@ -63,7 +68,8 @@ def tool(arch: Arch, name: str) -> Path:
 
 
 def libraries(arch: Arch) -> Path:
-    return conda(f"libraries-{arch.name}", ["--platform", arch.conda, "--no-deps", "--relocate-prefix", PREFIX, *LIBRARIES, SQLITE[arch.name]])
+    packages = [*LIBRARIES, *LIBRARIES_OF[arch.name]]
+    return conda(f"libraries-{arch.name}", ["--platform", arch.conda, "--no-deps", "--relocate-prefix", PREFIX, *packages])
 
 
 def origin(arch: Arch, library: Path) -> tuple[str, str, str, list[Path]]:
@@ -116,4 +122,4 @@ def smartcols(arch: Arch) -> Path:
         run("make", f"-j{os.cpu_count()}", "libsmartcols.la", cwd=folder, PATH=path)
         shutil.copy(folder / "libsmartcols/src/libsmartcols.h", fresh(folder / "usr/include/libsmartcols"))
         (folder / "usr/lib").symlink_to("../.libs")
-    return cached(f"smartcols-{arch.name}", [UTIL_LINUX, GCC, GLIBC], build)
+    return cached(f"smartcols-{arch.name}", [UTIL_LINUX, GCC[arch.name], GLIBC], build)

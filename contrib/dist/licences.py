@@ -45,6 +45,6 @@ def write(arch: Arch, folder: Path, libraries: dict[str, Path]) -> None:
         add(name, "sources or headers, compiled into the programs", [inputs.debian() / "usr/share/doc" / package / "copyright"])
     add("glibc", f"{inputs.GLIBC}: start files and headers, in the programs",
         list((compiler / arch.triple / "sysroot/usr/share/licenses/glibc").iterdir()))
-    add("gcc", f"{inputs.GCC}, GPL-3.0 with the runtime exception: parts of libgcc, in the programs",
+    add("gcc", f"{inputs.GCC[arch.name]}, GPL-3.0 with the runtime exception: parts of libgcc, in the programs",
         [compiler / "share/licenses/gcc/RUNTIME.LIBRARY.EXCEPTION", COMMON / "GPL-3"])
     (folder / "NOTICE").write_text(NOTICE.format(rows="\n".join(rows), source=inputs.smartcols_source().name))

@@ -22,6 +22,7 @@ def install(arch: Arch, work: Path) -> Path:
         "CC": inputs.tool(arch, "gcc"), "AR": inputs.tool(arch, "gcc-ar"), "LLHTTP": os.path.relpath(debian / "share/llhttp"),
         "CPPFLAGS": " ".join(["-fPIE", *(f"-I{os.path.relpath(folder)}" for folder in includes)]),
         "LDFLAGS": f"-pie -s -L{links} -L{libraries}/lib -L{smartcols}/lib", "LDLIBS": "-lrt",
+        "gcc_needed": inputs.GCC[arch.name].split(".")[0],
     }
     jobs = [] if "jobserver" in os.environ.get("MAKEFLAGS", "") else [f"-j{os.cpu_count()}"]
     command = ["make", "--no-print-directory", *jobs, "install", *(f"{name}={value}" for name, value in settings.items())]

@@ -9,7 +9,6 @@
 #ifndef CRASH_DISK_H
 #define CRASH_DISK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -14,7 +14,6 @@
 #ifndef T_KILL_HIST_H
 #define T_KILL_HIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

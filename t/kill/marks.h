@@ -8,7 +8,6 @@
 #ifndef T_KILL_MARKS_H
 #define T_KILL_MARKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define MARKS_KEPT 400                                   /* the newest ones are sought */

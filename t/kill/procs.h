@@ -6,7 +6,6 @@
 #ifndef T_KILL_PROCS_H
 #define T_KILL_PROCS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

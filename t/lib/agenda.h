@@ -2,7 +2,6 @@
 #ifndef LIB_AGENDA_H
 #define LIB_AGENDA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

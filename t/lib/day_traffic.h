@@ -13,7 +13,6 @@
 #ifndef T_LIB_DAY_TRAFFIC_H
 #define T_LIB_DAY_TRAFFIC_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef LIB_DICE_H
 #define LIB_DICE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

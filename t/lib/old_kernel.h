@@ -3,7 +3,6 @@
 #define T_LIB_OLD_KERNEL_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/prctl.h>
 

@@ -77,7 +77,7 @@ static void begin_failure(void)
 	printf("# seed %" PRIu64 ", step %" PRIu64 ", at %" PRIu64 " us: ", at_hand.seed, *at_hand.steps, *at_hand.now);
 }
 
-static _Noreturn void end_failure(void)
+[[noreturn]] static void end_failure(void)
 {
 	printf("\n# to see it: %s --seed %" PRIu64 " --trace\n", program, at_hand.seed);
 	fflush(stdout);

@@ -204,7 +204,7 @@ uint64_t process_clock_us(void)
 	return world.running->host->clock_us + world.now;
 }
 
-__typeof__(clock_gettime) __real_clock_gettime;
+typeof(clock_gettime) __real_clock_gettime;
 WRAP(int, clock_gettime, clockid_t id, struct timespec *t)
 {
 	uint64_t us;

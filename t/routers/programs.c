@@ -179,7 +179,7 @@ WRAP(void, net_set_detours, struct net *n, char *const *v, size_t v_n, size_t no
 }
 
 /* Segments of megabytes would take most of a seed's time. */
-__typeof__(node_new) __real_node_new;
+typeof(node_new) __real_node_new;
 WRAP(struct node *, node_new, const struct node_env *env, const struct node_options *options, const struct wal_io *io,
      const struct wal_options *wal, const struct store *store, uint64_t now, bool *lost)
 {
@@ -193,7 +193,7 @@ WRAP(struct node *, node_new, const struct node_env *env, const struct node_opti
 
 /* --- what operators do.  Nobody waits for the answers. */
 
-__typeof__(core_new) __real_core_new;
+typeof(core_new) __real_core_new;
 WRAP(struct autoadmin *, core_new, const struct core_env *env, const struct core_options *options, uint64_t now)
 {
 	return world.running->core = __real_core_new(env, options, now);
@@ -297,7 +297,7 @@ static void show(const struct net_frame *f)
 	heap_count(counted);
 }
 
-__typeof__(net_frame_take) __real_net_frame_take;
+typeof(net_frame_take) __real_net_frame_take;
 WRAP(enum net_frame_result, net_frame_take, struct bytes in, size_t max, struct net_frame *f, size_t *bytes)
 {
 	enum net_frame_result result = __real_net_frame_take(in, max, f, bytes);
@@ -318,7 +318,7 @@ WRAP(enum net_frame_result, net_frame_take, struct bytes in, size_t max, struct 
 	return result;
 }
 
-__typeof__(net_way_silent) __real_net_way_silent;
+typeof(net_way_silent) __real_net_way_silent;
 WRAP(void, net_way_silent, struct net_conn *c)
 {
 	world.count.silences++;

@@ -10,7 +10,6 @@
 #ifndef T_CHART_H
 #define T_CHART_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

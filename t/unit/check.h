@@ -7,7 +7,6 @@
 #ifndef T_CHECK_H
 #define T_CHECK_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,6 @@
 #ifndef ADMIN_DEPLOY_DEPLOY_SUPERVISOR_H
 #define ADMIN_DEPLOY_DEPLOY_SUPERVISOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 bool deploy_supervisor_runs_from(const char *home, const char *dir); /* is there nothing to replace? */

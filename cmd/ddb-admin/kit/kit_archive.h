@@ -5,8 +5,6 @@
 #ifndef ADMIN_KIT_KIT_ARCHIVE_H
 #define ADMIN_KIT_KIT_ARCHIVE_H
 
-#include <stdbool.h>
-
 /* Does the archive need a key that this host does not have?  Logs nothing.  Also false without a timely response. */
 bool kit_archive_misses_key(const char *home);
 /*

@@ -5,7 +5,6 @@
 #ifndef ADMIN_STATUS_STATUS_H
 #define ADMIN_STATUS_STATUS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "admin/cluster_state.h"

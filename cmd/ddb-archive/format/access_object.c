@@ -15,7 +15,7 @@
 #define ACCESS_DIR "access/"
 #define GETS_MAX 3 /* in format 1 a writer may replace the object between the listing and the get */
 
-_Static_assert(ACCESS_BYTES_MAX + 16 * ACCESS_RECORDS_MAX <= OBJECT_DATA_BYTES_MAX, "all records fit into one object");
+static_assert(ACCESS_BYTES_MAX + 16 * ACCESS_RECORDS_MAX <= OBJECT_DATA_BYTES_MAX, "all records fit into one object");
 
 static bool open_object(struct access_object *k)
 {

@@ -5,8 +5,6 @@
 #ifndef ARCHIVE_FORMAT_HEALTH_PIPE_H
 #define ARCHIVE_FORMAT_HEALTH_PIPE_H
 
-#include <stdbool.h>
-
 #define HEALTH_PIPE_STILL_MS 30000 /* without progress for so long, push --follow has stood still */
 
 enum health_pipe_event {

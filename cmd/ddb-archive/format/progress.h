@@ -6,7 +6,6 @@
 #ifndef ARCHIVE_FORMAT_PROGRESS_H
 #define ARCHIVE_FORMAT_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct progress {

@@ -22,9 +22,9 @@
 
 enum { ID_AT = sizeof MAGIC - 1, NONCE_AT = ID_AT + 8, SUM_BYTES = HASH_SHA256_BYTES };
 
-_Static_assert(NONCE_AT + CIPHER_NONCE_BYTES == ENCRYPT_HEAD_BYTES &&
-                       ENCRYPT_HEAD_BYTES + CIPHER_TAG_BYTES + SUM_BYTES == ENCRYPT_BYTES,
-               "the format");
+static_assert(NONCE_AT + CIPHER_NONCE_BYTES == ENCRYPT_HEAD_BYTES &&
+                      ENCRYPT_HEAD_BYTES + CIPHER_TAG_BYTES + SUM_BYTES == ENCRYPT_BYTES,
+              "the format");
 
 /* What is derived from one line of the key file. */
 struct key {

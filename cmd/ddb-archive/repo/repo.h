@@ -18,7 +18,6 @@
 #ifndef ARCHIVE_REPO_REPO_H
 #define ARCHIVE_REPO_REPO_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,7 @@
 
 #define BATCH_BYTES (ACCESS_CHANGE_BYTES_MAX / 2) /* a change of this size takes no further record */
 
-_Static_assert(2 * ACCESS_RECORD_BYTES_MAX <= BATCH_BYTES, "the last record and the names fit into the other half");
+static_assert(2 * ACCESS_RECORD_BYTES_MAX <= BATCH_BYTES, "the last record and the names fit into the other half");
 
 struct recovering {
 	struct archive *a;

@@ -11,7 +11,6 @@
 #ifndef ARCHIVE_RUN_JOB_H
 #define ARCHIVE_RUN_JOB_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

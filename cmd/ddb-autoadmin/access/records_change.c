@@ -18,7 +18,7 @@
 #define SAID_MAX 8 /* edits that an event names */
 
 /* The change has a write of its own: the fence, the edits, the state and the counters. */
-_Static_assert(ACCESS_EDITS_MAX + 3 <= CATALOGUE_OPS_MAX, "a change fits into one write");
+static_assert(ACCESS_EDITS_MAX + 3 <= CATALOGUE_OPS_MAX, "a change fits into one write");
 
 struct changing {
 	uint64_t conn, rid;

@@ -19,7 +19,7 @@
 
 #define MARK ADMIN_UNKNOWN /* in place of a verb: autoadmin marks the node by itself */
 
-_Static_assert(CLUSTER_HOST_NODES_MAX + 2 <= CATALOGUE_OPS_MAX, "one write has a host's nodes, the lease and counters");
+static_assert(CLUSTER_HOST_NODES_MAX + 2 <= CATALOGUE_OPS_MAX, "one write has a host's nodes, the lease and counters");
 
 struct node_change {
 	uint64_t conn, rid; /* 0: nobody waits */

@@ -56,7 +56,7 @@ size_t nodes_count_zones(const struct autoadmin *a, bool (*counts)(const struct 
 	return zones;
 }
 
-_Static_assert(CLUSTER_NODES_MAX == 1000, "the refusal names the limit");
+static_assert(CLUSTER_NODES_MAX == 1000, "the refusal names the limit");
 
 const char *nodes_limit(const struct autoadmin *a, const struct autoadmin_node *old, uint64_t last)
 {

@@ -9,7 +9,6 @@
 #ifndef AUTOADMIN_PLANNER_H
 #define AUTOADMIN_PLANNER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

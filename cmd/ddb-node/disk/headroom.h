@@ -7,7 +7,6 @@
 #ifndef NODE_DISK_HEADROOM_H
 #define NODE_DISK_HEADROOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,7 +6,6 @@
 #ifndef NODE_DISK_HELD_H
 #define NODE_DISK_HELD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -45,7 +45,7 @@ static int read_range(const char *file, uint64_t at, uint64_t n)
  */
 static ssize_t read_witness(int dir, const char *name)
 {
-	_Alignas(SECTOR_BYTES) uint8_t sector[SECTOR_BYTES];
+	alignas(SECTOR_BYTES) uint8_t sector[SECTOR_BYTES];
 	int fd = openat(dir, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	struct stat st;
 	ssize_t got = 0;

@@ -7,7 +7,6 @@
 #ifndef NODE_DISK_SECTOR_H
 #define NODE_DISK_SECTOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SECTOR_BYTES 4096u

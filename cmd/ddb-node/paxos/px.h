@@ -28,7 +28,6 @@
 #ifndef NODE_PAXOS_PX_H
 #define NODE_PAXOS_PX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,8 +8,6 @@
 #ifndef NODE_REPLICA_AWAKE_H
 #define NODE_REPLICA_AWAKE_H
 
-#include <stdbool.h>
-
 #define AWAKE_TICK_MAX 512
 
 struct node;

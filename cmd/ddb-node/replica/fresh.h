@@ -10,8 +10,6 @@
 #ifndef NODE_REPLICA_FRESH_H
 #define NODE_REPLICA_FRESH_H
 
-#include <stdbool.h>
-
 #define FRESH_US 1000000u
 
 struct node;

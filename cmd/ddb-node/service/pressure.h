@@ -6,7 +6,6 @@
 #ifndef NODE_SERVICE_PRESSURE_H
 #define NODE_SERVICE_PRESSURE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PRESSURE_WINDOW_US 500000u  /* the least time between two updates of the averages */

@@ -32,7 +32,7 @@ struct chunk { /* the memory of one batch */
 struct slab {
 	struct slab *next;
 	size_t used;
-	_Alignas(16) uint8_t room[SLAB_BYTES];
+	alignas(16) uint8_t room[SLAB_BYTES];
 };
 
 /* A link carries the first bytes of the next node's key.  That decides most comparisons without a cache miss. */

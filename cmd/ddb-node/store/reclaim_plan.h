@@ -6,7 +6,6 @@
 #ifndef NODE_STORE_RECLAIM_PLAN_H
 #define NODE_STORE_RECLAIM_PLAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RECLAIM_PLAN_QUIET_TICKS 30

@@ -13,7 +13,7 @@
 #include "expr/expr_lex.h"
 
 #define EMPTY_LIST BYTES_LIT("\x0a\x01\x00") /* the list, one byte of body, no elements */
-_Static_assert(ITEM_L == 0x0a, "EMPTY_LIST");
+static_assert(ITEM_L == 0x0a, "EMPTY_LIST");
 
 struct builder {
 	const struct legacy *l;

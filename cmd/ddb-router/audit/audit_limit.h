@@ -7,7 +7,6 @@
 #ifndef ROUTER_AUDIT_AUDIT_LIMIT_H
 #define ROUTER_AUDIT_AUDIT_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define AUDIT_LIMIT_BURST 200

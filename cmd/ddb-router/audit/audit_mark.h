@@ -6,8 +6,6 @@
 #ifndef ROUTER_AUDIT_AUDIT_MARK_H
 #define ROUTER_AUDIT_AUDIT_MARK_H
 
-#include <stdbool.h>
-
 #define AUDIT_MARK_FILES_MAX 1024
 
 struct audit_mark {

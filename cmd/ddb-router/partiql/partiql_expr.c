@@ -9,8 +9,8 @@
 #include "partiql/partiql_impl.h"
 
 /* The text alone makes fewer than two nodes a character.  Only IN with a list parameter makes more; see list_add. */
-_Static_assert(2 * PARTIQL_TEXT_MAX + (EXPR_OPERATORS_MAX + 1) * EXPR_IN_MAX < EXPR_AST_NODES_MAX,
-               "a statement fits in a tree");
+static_assert(2 * PARTIQL_TEXT_MAX + (EXPR_OPERATORS_MAX + 1) * EXPR_IN_MAX < EXPR_AST_NODES_MAX,
+              "a statement fits in a tree");
 
 static uint16_t parent_node(struct expr_ast *a, enum expr_node_kind kind, const char *text, uint16_t x, uint16_t y)
 {

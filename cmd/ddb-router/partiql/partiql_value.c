@@ -8,7 +8,7 @@
 #include "partiql/partiql_impl.h"
 
 #define NOTHING BYTES_LIT("\x04") /* NULL, in place of a value that is wrong or missing */
-_Static_assert(ITEM_NULL == 4, "NOTHING");
+static_assert(ITEM_NULL == 4, "NOTHING");
 
 /* The position of a value in its enclosing lists and maps.  A NULL pointer means the top level. */
 struct position {

@@ -6,7 +6,6 @@
 #ifndef ROUTER_ROUTE_CONGESTION_H
 #define ROUTER_ROUTE_CONGESTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

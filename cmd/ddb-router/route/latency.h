@@ -11,7 +11,6 @@
 #ifndef ROUTER_ROUTE_LATENCY_H
 #define ROUTER_ROUTE_LATENCY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define LATENCY_MEMORY_MS 500 /* the time constant of the average */

@@ -10,7 +10,6 @@
 #ifndef ROUTER_ROUTE_LEDGER_CLOCK_H
 #define ROUTER_ROUTE_LEDGER_CLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct ledger_clock {                      /* zeroed: there has been no answer */

@@ -7,7 +7,6 @@
 #ifndef ROUTER_ROUTE_OUTCOMES_H
 #define ROUTER_ROUTE_OUTCOMES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define OUTCOMES_TABLES 64

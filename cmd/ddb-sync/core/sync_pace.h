@@ -6,7 +6,6 @@
 #ifndef SYNC_CORE_SYNC_PACE_H
 #define SYNC_CORE_SYNC_PACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

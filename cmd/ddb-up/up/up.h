@@ -214,7 +214,7 @@ int up_encryption_check(struct up *u, const char *home);
 /* In the locked home, before any secret is written or any daemon runs. */
 int up_encryption_begin(const struct up *u, const char *home);
 bool up_encryption_is_unfinished(const struct up *u);             /* do steps remain that need the catalogue? */
-_Noreturn void up_encryption_finish(const struct up *u);          /* in the probe, which exits with their code */
+[[noreturn]] void up_encryption_finish(const struct up *u);       /* in the probe, which exits with their code */
 void up_encryption_describe(const struct up *u, struct buf *out); /* a line of the greeting, if the host encrypts */
 
 /* --- up_memory.c */
@@ -384,7 +384,7 @@ void up_seed_done(struct up *u);       /* the probe has succeeded */
 void up_seed_reap(struct up *u);       /* call it when any child has ended; starts the routers */
 bool up_seed_is_for_each_key(const struct up *u);
 /* In a child: become `ddb seed--helper --for whose`.  url: of a router. */
-_Noreturn void up_seed_exec(const struct up *u, const char *url, const char *whose);
+[[noreturn]] void up_seed_exec(const struct up *u, const char *url, const char *whose);
 
 /* --- up_seeder.c: these do nothing unless up_seed_is_for_each_key. */
 

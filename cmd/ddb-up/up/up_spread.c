@@ -1,7 +1,5 @@
 #include "up/up_spread.h"
 
-#include <stdbool.h>
-
 #define TOLERANCE 8 /* a router may have one connection and an eighth more than the one with the fewest */
 
 static bool is_better(const struct up_spread_router *a, const struct up_spread_router *b)

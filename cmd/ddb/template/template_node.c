@@ -1,6 +1,5 @@
 #include "template/template_node.h"
 
-#include <stdalign.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

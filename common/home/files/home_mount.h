@@ -6,8 +6,6 @@
 #ifndef COMMON_HOME_FILES_HOME_MOUNT_H
 #define COMMON_HOME_FILES_HOME_MOUNT_H
 
-#include <stdbool.h>
-
 bool home_mount_is(const char *node_dir, const char *part);
 bool home_mount_is_away(const char *node_dir, const char *part); /* a link whose target is missing */
 /* Is this entry of such a directory a part of the log or store?  Not so leftovers, lost+found, and the reserve. */

@@ -3,7 +3,7 @@
 #include "proto/format_level.h"
 #include "settings/settings_msg.h"
 
-_Static_assert(FORMAT_LEVEL_SETTINGS >= FORMAT_LEVEL_ENCRYPTION, "one level implies the other");
+static_assert(FORMAT_LEVEL_SETTINGS >= FORMAT_LEVEL_ENCRYPTION, "one level implies the other");
 
 enum result settings_level_reach(struct rpc *l, const struct cluster *c, uint64_t patience_ms)
 {

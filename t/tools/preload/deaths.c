@@ -16,7 +16,6 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,16 +29,16 @@
 #define RECORD_BYTES_MAX 1024
 #define SYSCALL_ARGS 6
 #define STAT_START_TIME 22 /* the number of that field in /proc/PID/stat */
-#define REAL(name) ((__typeof__(name) *)dlsym(RTLD_NEXT, #name))
+#define REAL(name) ((typeof(name) *)dlsym(RTLD_NEXT, #name))
 
 static char journal[PATH_MAX]; /* empty in programs that are not watched */
 static unsigned long pid_namespace;
 static pid_t self; /* differs from getpid() in the child of a vfork, which must not be taken for its parent */
 
 /* The following functions are called in signal handlers, where dlsym is not safe. */
-static __typeof__(kill) *real_kill;
-static __typeof__(waitpid) *real_waitpid;
-static __typeof__(syscall) *real_syscall;
+static typeof(kill) *real_kill;
+static typeof(waitpid) *real_waitpid;
+static typeof(syscall) *real_syscall;
 
 static void find_real_functions(void)
 {

@@ -15,7 +15,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <openssl/evp.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,7 +32,7 @@
 
 static const char *nonces, *writes;
 static bool same_salts;
-static _Thread_local uint8_t nonce[NONCE_BYTES]; /* of the encryption that this thread has begun last */
+static thread_local uint8_t nonce[NONCE_BYTES]; /* of the encryption that this thread has begun last */
 
 __attribute__((constructor)) static void read_environment(void)
 {
@@ -72,12 +71,12 @@ static bool is_in_program(const void *address)
 int EVP_CipherInit_ex(EVP_CIPHER_CTX *x, const EVP_CIPHER *cipher, ENGINE *engine, const unsigned char *key,
                       const unsigned char *iv, int encrypt)
 {
-	static __typeof__(EVP_CipherInit_ex) *_Atomic real;
+	static typeof(EVP_CipherInit_ex) *_Atomic real;
 	void *name;
 	int result;
 
 	if (real == NULL)
-		real = (__typeof__(EVP_CipherInit_ex) *)dlsym(RTLD_NEXT, "EVP_CipherInit_ex");
+		real = (typeof(EVP_CipherInit_ex) *)dlsym(RTLD_NEXT, "EVP_CipherInit_ex");
 	result = real(x, cipher, engine, key, iv, encrypt);
 	if (nonces != NULL && key != NULL && is_in_program(__builtin_return_address(0))) {
 		memcpy(&name, key, sizeof name);
@@ -111,11 +110,11 @@ static void note_encryption(const void *key_name, const uint8_t tag[TAG_BYTES])
 
 int EVP_CIPHER_CTX_ctrl(EVP_CIPHER_CTX *x, int type, int n, void *p)
 {
-	static __typeof__(EVP_CIPHER_CTX_ctrl) *_Atomic real;
+	static typeof(EVP_CIPHER_CTX_ctrl) *_Atomic real;
 	int result;
 
 	if (real == NULL)
-		real = (__typeof__(EVP_CIPHER_CTX_ctrl) *)dlsym(RTLD_NEXT, "EVP_CIPHER_CTX_ctrl");
+		real = (typeof(EVP_CIPHER_CTX_ctrl) *)dlsym(RTLD_NEXT, "EVP_CIPHER_CTX_ctrl");
 	result = real(x, type, n, p);
 	if (nonces != NULL && type == EVP_CTRL_GCM_GET_TAG && EVP_CIPHER_CTX_get_app_data(x) != NULL)
 		note_encryption(EVP_CIPHER_CTX_get_app_data(x), p);
@@ -177,10 +176,10 @@ ssize_t writev(int fd, const struct iovec *parts, int n)
 
 ssize_t pwrite64(int fd, const void *p, size_t n, off64_t at)
 {
-	static __typeof__(pwrite64) *_Atomic real;
+	static typeof(pwrite64) *_Atomic real;
 
 	if (real == NULL)
-		real = (__typeof__(pwrite64) *)dlsym(RTLD_NEXT, "pwrite64");
+		real = (typeof(pwrite64) *)dlsym(RTLD_NEXT, "pwrite64");
 	note_write(fd, p, n);
 	return real(fd, p, n, at);
 }

@@ -18,7 +18,7 @@
 #define CHANGE_LOG_FLUSH_DIVISOR 2     /* change logs are flushed earlier: no read looks up their rows by key */
 #define URGENT_ROWS_MAX 1000 /* the loop looks up so many rows of an urgent batch itself, in a few milliseconds */
 
-_Noreturn void lsm_failed(struct lsm *s)
+[[noreturn]] void lsm_failed(struct lsm *s)
 {
 	s->o.failed(s->o.arg);
 	abort();

@@ -138,7 +138,7 @@ struct lsm {
 	struct buf key; /* scratch for run_key */
 };
 
-_Noreturn void lsm_failed(struct lsm *s);
+[[noreturn]] void lsm_failed(struct lsm *s);
 struct lsm_group *lsm_group_find(const struct lsm *s, uint64_t group);
 struct lsm_group *lsm_group_get(struct lsm *s, uint64_t group); /* creates it if needed */
 void lsm_set_dirty(struct lsm *s, struct lsm_group *k, bool dirty);

@@ -58,7 +58,7 @@ static const char *const statement_texts[STATEMENTS] = {
 	[COMMIT] = "COMMIT",
 };
 
-_Static_assert(STATEMENTS <= MANIFEST_STATEMENTS_MAX, "room for all of them");
+static_assert(STATEMENTS <= MANIFEST_STATEMENTS_MAX, "room for all of them");
 
 static void set_held(struct manifest *m, bool held)
 {

@@ -21,7 +21,7 @@
 
 #define OWN_CACHE_BYTES (1u << 20) /* of an SST that is opened by itself */
 
-_Static_assert(RUN_MISSED == SST_MISSED, "a miss is passed on as it is");
+static_assert(RUN_MISSED == SST_MISSED, "a miss is passed on as it is");
 
 struct run { /* it has either sst or sql */
 	struct sst *sst;

@@ -24,7 +24,7 @@ static struct bytes put_locals(const struct store_meta *m, uint8_t *out)
 {
 	size_t n = 0;
 
-	_Static_assert(STORE_LOCALS_MAX * LOCAL_BYTES <= SQL_META_LOCALS_BYTES, "room for all of them");
+	static_assert(STORE_LOCALS_MAX * LOCAL_BYTES <= SQL_META_LOCALS_BYTES, "room for all of them");
 	for (size_t i = 0; i < STORE_LOCALS_MAX && m->local[i].index != 0; i++, n += LOCAL_BYTES) {
 		store_u32(out + n, m->local[i].index);
 		store_u64(out + n + 4, m->local[i].rows);

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +14,7 @@
 #include "base/log_queue.h"
 #include "disk/reserve.h"
 
-static _Thread_local volatile sig_atomic_t blanked;
+static thread_local volatile sig_atomic_t blanked;
 
 /* The file that is mapped at an address; see proc(5). */
 static bool find_mapping(uintptr_t at, char path[PATH_MAX], bool *writable)
@@ -25,7 +24,7 @@ static bool find_mapping(uintptr_t at, char path[PATH_MAX], bool *writable)
 	unsigned long first, end;
 	bool found = false;
 
-	_Static_assert(PATH_MAX == 4096, "the width below");
+	static_assert(PATH_MAX == 4096, "the width below");
 	while (maps != NULL && !found && fgets(line, sizeof line, maps) != NULL) {
 		path[0] = '\0';
 		found = sscanf(line, "%lx-%lx %4s %*s %*s %*s %4095[^\n]", &first, &end, mode, path) >= 3 &&

@@ -8,8 +8,6 @@
 #ifndef NODE_DISK_SQLITE_SQL_SIGBUS_H
 #define NODE_DISK_SQLITE_SQL_SIGBUS_H
 
-#include <stdbool.h>
-
 void sql_sigbus_watch(void); /* for the whole process; no thread that uses stores may block SIGBUS */
 /*
  * A page of a run does not end the process, but reads as zeros from then on.  True: that has happened to this thread

@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <sqlite3.h>
-#include <stdalign.h>
 #include <stddef.h>
 
 #include "base/file.h"
@@ -19,7 +18,7 @@ struct tail {
 	size_t unsynced;         /* bytes written since the last sync */
 };
 
-static _Thread_local size_t part_bytes = SQL_VFS_PART_BYTES;
+static thread_local size_t part_bytes = SQL_VFS_PART_BYTES;
 
 void sql_vfs_hurry(bool yes)
 {

@@ -8,7 +8,6 @@
 #ifndef NODE_DISK_SQLITE_SQL_VFS_H
 #define NODE_DISK_SQLITE_SQL_VFS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SQL_VFS_PART_BYTES (256u << 10)

@@ -6,7 +6,6 @@
 #ifndef NODE_DISK_WAL_WAL_PACE_H
 #define NODE_DISK_WAL_WAL_PACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef NODE_REPLICA_BACKPRESSURE_WRITE_LIMIT_H
 #define NODE_REPLICA_BACKPRESSURE_WRITE_LIMIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef NODE_REPLICA_REPAIR_SOURCES_H
 #define NODE_REPLICA_REPAIR_SOURCES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct node;

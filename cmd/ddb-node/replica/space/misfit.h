@@ -5,7 +5,6 @@
 #ifndef NODE_REPLICA_SPACE_MISFIT_H
 #define NODE_REPLICA_SPACE_MISFIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct misfit {

@@ -12,7 +12,6 @@
 #ifndef NODE_SERVICE_INDEX_BACKFILL_H
 #define NODE_SERVICE_INDEX_BACKFILL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct node;

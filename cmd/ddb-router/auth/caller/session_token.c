@@ -10,7 +10,7 @@
 #define FAMILY "ddb"
 #define PREFIX FAMILY "1"
 
-_Static_assert(SESSION_TOKEN_BYTES_MAX <= CRED_TOKEN_BYTES_MAX, "ddb's own clients must take every token");
+static_assert(SESSION_TOKEN_BYTES_MAX <= CRED_TOKEN_BYTES_MAX, "ddb's own clients must take every token");
 
 bool session_token_is_ours(struct bytes text)
 {

@@ -255,7 +255,7 @@ static void start_tx(struct op_tx *tx)
 	const struct api_value *token = &tx->q->m[API_CLIENT_REQUEST_TOKEN];
 	uint8_t random[RANDOM_KEY_N];
 
-	_Static_assert(2 * RANDOM_KEY_N > OP_TX_TOKEN_MAX, "no token may equal a random key, which is hexadecimal");
+	static_assert(2 * RANDOM_KEY_N > OP_TX_TOKEN_MAX, "no token may equal a random key, which is hexadecimal");
 	if (!op_tx_admit(tx, THROTTLE_WRITE))
 		return;
 	buf_clear(&tx->ledger.pk);

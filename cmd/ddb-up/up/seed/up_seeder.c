@@ -18,7 +18,7 @@
 #define SEED_MS_MAX 600000 /* in the foreground, without --wait */
 
 /* A supervisor in the background has left its directory, from which the paths of the seed count. */
-static _Noreturn void be_seeder(struct up *u, int router)
+[[noreturn]] static void be_seeder(struct up *u, int router)
 {
 	if (u->cwd != NULL && chdir(u->cwd) != 0 && u->seed[0] != '/')
 		u->seed = mem_fmt("%s/%s", u->cwd, u->seed); /* the seeder fails, and answers the router */

@@ -28,7 +28,7 @@ struct up_status {
 	struct buf shown;
 };
 
-static _Noreturn void ask_router(const struct up *u, int fd)
+[[noreturn]] static void ask_router(const struct up *u, int fd)
 {
 	struct client_http *h = client_http_new(endpoint_local(u->at.host), mem_fmt("%d", u->at.port));
 	struct httpmsg_header host = { BYTES_LIT("Host"), BYTES_LIT("localhost") };

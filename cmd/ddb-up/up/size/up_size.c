@@ -12,7 +12,7 @@
 
 #define LOOK_MS 1000
 
-_Static_assert(SIZING_NODES_MAX <= CLUSTER_HOST_NODES_MAX, "autoadmin takes every value of the setting");
+static_assert(SIZING_NODES_MAX <= CLUSTER_HOST_NODES_MAX, "autoadmin takes every value of the setting");
 
 static struct resize_wish wish_of(const struct up *u)
 {

@@ -10,7 +10,6 @@
 #ifndef DDB_DATA_CORE_DIR_H
 #define DDB_DATA_CORE_DIR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct dir {

@@ -7,7 +7,6 @@
 #ifndef DDB_DATA_DUMP_KEY_SET_H
 #define DDB_DATA_DUMP_KEY_SET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct key_set {

@@ -12,7 +12,6 @@
 #ifndef DDB_DATA_EXPR_RANGE_H
 #define DDB_DATA_EXPR_RANGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct range {

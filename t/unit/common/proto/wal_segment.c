@@ -6,7 +6,8 @@
 #include "golden.h"
 #include "base/mem.h"
 
-static const struct wal_segment_header header = { .version = 1, .reader_version = 1, .cluster = "cluster-identity", .node = 3,
+static const struct wal_segment_header header = { .version = 1, .reader_version = 1, .node = 3,
+	.cluster = { 'c', 'l', 'u', 's', 't', 'e', 'r', '-', 'i', 'd', 'e', 'n', 't', 'i', 't', 'y' },
 	.incarnation = 9, .sequence = 12, .first_position = 0x123450000, .salt = 0xfeedfacecafebeef, .chain = 0xabad1dea };
 
 static struct wal_segment_record record(uint64_t position, struct bytes body, uint8_t flags)
