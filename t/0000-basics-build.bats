@@ -258,6 +258,53 @@ small_tree() {
 	run -0 make
 }
 
+@test "make rejects a compiler that is too old, and names the versions that it needs" {
+	small_tree
+	run -2 make CC='gcc -U__GNUC__ -D__GNUC__=15'
+	assert_equal "${#lines[@]}" 1
+	assert_output --partial 'is gcc 15, but ddb needs gcc 16 or clang 22'
+	run -2 make CC='gcc -D__clang_major__=21'
+	assert_output --partial 'is clang 21, but ddb needs gcc 16 or clang 22'
+	run -2 make CC=true
+	assert_output --partial 'true is an unknown compiler'
+	run -0 make clean CC=true
+}
+
+@test "an initializer clears a whole union, as the users of messages expect" {
+	small_tree
+	rm common/base/*.c
+	cp "$DDB_ROOT/common/base/version.c" common/base
+	cat >cmd/prog/main.c <<-'C'
+		union body {
+			char first;
+			char all[64];
+		};
+
+		[[gnu::noipa]] static void soil(void)
+		{
+			char stack[1024];
+
+			for (volatile char *p = stack; p < stack + sizeof stack; p++)
+				*p = 1;
+		}
+
+		[[gnu::noipa]] static int last_byte(void)
+		{
+			union body b = { .first = 2 };
+
+			return *(volatile char *)&b.all[63];
+		}
+
+		int main(void)
+		{
+			soil();
+			return last_byte();
+		}
+	C
+	make -s OPT=quick
+	bin/prog
+}
+
 # bats test_tags=long
 @test "install honours DESTDIR and PREFIX" {
 	small_tree
@@ -297,6 +344,15 @@ small_tree() {
 	run -0 "$DDB_ROOT/contrib/install-deps" --names apk
 	assert_line bsd-compat-headers
 	run -2 "$DDB_ROOT/contrib/install-deps" --names yum
+}
+
+@test "install-deps rejects a Node.js that is too old for the tests" {
+	temp_dir
+	printf '#!/bin/sh\necho v18.20.4\n' >"$TEMP/node"
+	chmod +x "$TEMP/node"
+	run -2 env PATH="$TEMP:$PATH" "$DDB_ROOT/contrib/install-deps" build check
+	assert_line 'install-deps: the tests need Node.js 26 with npm, but PATH has Node.js v18.20.4'
+	run -0 env PATH="$TEMP:$PATH" "$DDB_ROOT/contrib/install-deps" build
 }
 
 @test "install-deps is silent when all is there" {

@@ -18,7 +18,7 @@ need_oldest() {
 # The programs of ddb load the oldest libraries.  The system's curl could not run with them.
 with_oldest() { # COMMAND...
 	ln -sf "$OLDEST"/lib/lib{curl,uv,sqlite3,zstd,deflate,com_err}.so.? "$OLDEST"/lib/lib{ssl,crypto}.so.1.1 "$BATS_TEST_TMPDIR"
-	env -i PATH=/usr/bin:/bin HOME="$BATS_TEST_TMPDIR" QUICK=1 LD_LIBRARY_PATH="$BATS_TEST_TMPDIR" \
+	env -i PATH="$PATH" HOME="$BATS_TEST_TMPDIR" QUICK=1 LD_LIBRARY_PATH="$BATS_TEST_TMPDIR" \
 		bash -c 'curl() { env -u LD_LIBRARY_PATH curl "$@"; }; export -f curl; exec "$@"' bash "$@" 3>&-
 }
 

@@ -4,7 +4,7 @@ load bash/helpers
 load bash/dist
 
 setup() {
-	need node nodejs
+	need_node
 	temp_dir
 	cd "$TEMP" || return 1
 	cp -r "$DDB_ROOT/t/dist/seed" .

@@ -3,7 +3,7 @@
 load bash/helpers
 
 setup() {
-	need node nodejs
+	need_node
 }
 
 @test "page: its core keeps items as they are, refuses damaged input, compares, merges and quotes" {

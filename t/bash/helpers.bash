@@ -28,8 +28,8 @@ export DDB_ROOT
 # The programs under test.  The sanitizer pass of `make check-all` names others, and sets SANITIZED.  Those in PLAIN_BIN never have sanitizers.
 PLAIN_BIN=$DDB_ROOT/bin
 export DDB_TEST_BIN=${DDB_TEST_BIN:-$PLAIN_BIN}
-# The tests are written for Debian's python3 and aws, not for those of a version manager.
-[ -n "${DDB_TESTS:-}" ] || export PATH="$DDB_TEST_BIN:/usr/bin:$PATH"
+# python3 and aws are Debian's.  All other programs are the caller's, because the gcc and node in /usr/bin may be too old.
+[ -n "${DDB_TESTS:-}" ] || export PATH="$DDB_TEST_BIN:$DDB_ROOT/t/bash/debian:$PATH"
 export LC_ALL=C.UTF-8 NO_COLOR=1 AWS_PAGER=
 # What the caller's shell says about clusters and accounts is none of the tests' business.
 # MAKEFLAGS names descriptors of a jobserver that bats has taken for itself.
@@ -429,6 +429,10 @@ need_root() {
 # need COMMAND [PACKAGE]: the Debian package has the command's name if none is given.
 need() {
 	command -v "$1" >/dev/null || skip "needs $1: apt-get install ${2:-$1}"
+}
+
+need_node() {
+	command -v node >/dev/null || skip 'needs Node.js; see "What tests need" in INSTALL'
 }
 
 # need_installed VARIABLE INSTALLER ARG...: sets VARIABLE to the path that INSTALLER prints.  INSTALLER is a script in t, such as

@@ -95,7 +95,7 @@ FAULTS_OF_AWS=(--throttle 0.02 --unprocessed 0.1 --errors 0.01 --lose 0.01 --los
 
 # trial VIEW-TYPE [CUT-OVER-OPTION...]: t/sync/run.mjs, through proxies with those faults.  SEED=n: other writes, faults and kills.
 trial() {
-	need node nodejs
+	need_node
 	node "$DDB_ROOT/t/sync/run.mjs" "$TEMP" "${SEED:-1}" "$@" 2>trial.err 3>&- | sed -u 's/^/# /' >&3
 	[ "${PIPESTATUS[0]}" = 0 ]
 	have_met throttle unprocessed errors lose expired_key

@@ -2,7 +2,7 @@
 
 in_browser() { # NAME
 	local -x CHROMIUM=${CHROMIUM:-}
-	need node nodejs
+	need_node
 	need_installed CHROMIUM web/prepare
 	node ${NAMED:+--test-name-pattern="$NAMED"} "$DDB_ROOT/t/web/$1.test.mjs" 3>&-
 }

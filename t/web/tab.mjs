@@ -1,6 +1,6 @@
 // A test with a tab and a `ddb web` of its own.  t/web/README says what fails every such test.
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { after, test } from "node:test";
 import { bash, openWindow, run, serve, start } from "./programs.mjs";
 import { becomes, eventually } from "./server.mjs";
 
@@ -140,17 +140,12 @@ class Tab {
   }
 }
 
-// The tests of a file share a browser.  It closes when no test follows, because Node.js 18 runs `after` only at the exit.
-let context, closing;
-
-function closeBrowser() {
-  void context.browser().close();
-  context = undefined;
-}
+// The tests of a file share a browser.
+let context;
+after(() => context?.browser().close());
 
 export function pageTest(name, body) {
   test(name, async (t) => {
-    clearTimeout(closing);
     context ??= await openWindow();
     const tab = new Tab(await context.newPage());
     try {
@@ -161,7 +156,6 @@ export function pageTest(name, body) {
       throw error;
     } finally {
       await tab.close();
-      closing = setTimeout(closeBrowser, 500);
     }
     assert.deepEqual(tab.faults, []);
   });

@@ -35,7 +35,7 @@ export function keyValue(key, text) {
   try {
     return scalar(key.type, text);
   } catch (error) {
-    throw new Error(`${key.name}: ${messageOf(error)}`);
+    throw new Error(`${key.name}: ${messageOf(error)}`, { cause: error });
   }
 }
 

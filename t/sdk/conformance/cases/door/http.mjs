@@ -1,12 +1,10 @@
 // HTTP: what comes in and how it is answered.  The developer guide, "DynamoDB low-level API".
 import assert from "node:assert/strict";
 import http from "node:http";
-import { deflateSync, gunzipSync, gzipSync, inflateSync } from "node:zlib";
+import { crc32, deflateSync, gunzipSync, gzipSync, inflateSync } from "node:zlib";
 import { constraint, pattern } from "../../words.mjs";
 import { ask, endpoint, exchange, region, text } from "../../wire.mjs";
 
-// Node.js 18 has no zlib.crc32, but gzip's trailer begins with that sum.
-const crc32 = (bytes) => gzipSync(bytes).subarray(-8).readUInt32LE();
 const unsure = { unconfirmed: true };
 const of = (name, run, more = {}) => ({ name: `http: ${name}`, ...more, run });
 const UNKNOWN = "com.amazon.coral.service#UnknownOperationException";
