@@ -141,8 +141,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	a->dir = strncmp(r.url, "dir:", 4) == 0 ? mem_str(r.url + 4) : NULL;
 	if (a->repo == NULL) {
 		buf_u8(&why, 0);
-		log_err("%s", (const char *)why.p);
-		archive_pass_why(a, (const char *)why.p);
+		archive_error(a, DDB_EXIT_USAGE, "%s", (const char *)why.p);
 		health_pipe_send(HEALTH_PIPE_UNWRITABLE, (const char *)why.p);
 	}
 	buf_fini(&why);

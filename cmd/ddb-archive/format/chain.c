@@ -161,7 +161,7 @@ void chain_fini(struct chain *c)
 	c->intent = (struct coverage_intent){ .last = 0 };
 	free(c->commit);
 	c->commit = NULL;
-	c->commits = 0;
+	c->commits = c->commit_room = 0;
 }
 
 static uint64_t time_of_segment(struct bytes head, uint64_t limit)
@@ -301,7 +301,8 @@ static void widen_intent(struct coverage_intent *i, uint64_t time)
 
 static void add_commit(struct chain *c, uint64_t slot, uint64_t time)
 {
-	MEM_PUSH(c->commit, c->commits, (struct chain_commit){ slot, time });
+	MEM_GROW(c->commit, c->commits, c->commit_room, 16);
+	c->commit[c->commits++] = (struct chain_commit){ slot, time };
 	widen_intent(&c->intent, time);
 }
 

@@ -46,7 +46,7 @@ struct chain {
 	struct chain_commit {          /* the reasons for it */
 		uint64_t slot, time;
 	} *commit;
-	size_t commits;
+	size_t commits, commit_room;
 	struct chain_stored { /* the chain without them */
 		uint64_t next, whole, snapshot;
 		/* The first slot of the last segment, if the chain has not grown since its loading. */
