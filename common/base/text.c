@@ -55,7 +55,7 @@ struct bytes text_take_until(struct bytes *rest, char separator)
 	struct bytes part = { rest->p, at != NULL ? (size_t)(at - rest->p) : rest->n };
 	size_t used = part.n + (at != NULL);
 
-	if (used > 0)
+	if (rest->n > 0)
 		*rest = (struct bytes){ rest->p + used, rest->n - used };
 	return part;
 }
