@@ -1,5 +1,4 @@
 /* ddb-archive key: generates, adds and removes the archive's keys, and counts and rewrites their objects. */
-#include <libgen.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -39,10 +38,10 @@ struct key_command {
 
 static bool is_in_home(const char *path, const char *home)
 {
-	char *copy = mem_str(path);
-	bool is = file_is_same(dirname(copy), home);
+	char *dir = file_dir_of(path);
+	bool is = file_is_same(dir, home);
 
-	free(copy);
+	free(dir);
 	return is;
 }
 

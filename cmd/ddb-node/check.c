@@ -102,7 +102,7 @@ static int print(const struct checking *c, uint64_t size)
 
 static int check_one(const char *path, uint64_t bytes_per_s, bool prints)
 {
-	const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+	const char *name = file_name_of(path);
 	bool old = strlen(name) > 3 && strcmp(name + strlen(name) - 3, ".db") == 0;
 	uint64_t number = strtoull(name, NULL, 16), size;
 	struct checking c = { .path = path, .bytes_per_s = bytes_per_s };

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm.h"
@@ -268,7 +269,7 @@ static int show_sql_run(struct run *r, struct run_rows *s)
 /* The blocks of an SST are found without its index, which may be damaged, too. */
 static int show_run(const char *path, uint64_t *losses)
 {
-	const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+	const char *name = file_name_of(path);
 	struct run_rows s = { .path = path,
 		              .dir = name > path ? mem_copy(path, (size_t)(name - path) - 1) : mem_str("."),
 		              .losses = losses };

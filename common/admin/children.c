@@ -1,7 +1,6 @@
 #include "admin/children.h"
 
 #include <dirent.h>
-#include <libgen.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -96,7 +95,7 @@ char *children_dir(pid_t pid)
 
 	free(link);
 	path[n > 0 ? n : 0] = '\0';
-	return mem_str(dirname(path));
+	return file_dir_of(path);
 }
 
 bool children_are_visible(pid_t supervisor)

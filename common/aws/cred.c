@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -207,13 +206,12 @@ out:
 /* Root reads the keys of a home as its owner, who may have made the file a link. */
 static int read_as_owner(struct cred *c, char *error)
 {
-	char *copy = mem_str(c->path);
-	const char *dir = dirname(copy);
+	char *dir = file_dir_of(c->path);
 	struct privilege turn = privilege_as_owner(file_exists(dir, "cluster") ? dir : NULL);
 	int rc = read_file(c, error);
 
 	privilege_end(&turn);
-	free(copy);
+	free(dir);
 	return rc;
 }
 
@@ -366,10 +364,10 @@ int cred_create(const char *path, char *error)
 
 	if (cred_make(&key) != 0)
 		return fail(error, "%s: %s", path, strerror(errno));
-	home = mem_str(path);
+	home = file_dir_of(path);
 	buf_room(&text, 256); /* so that no realloc leaves a copy */
 	buf_fmt(&text, "[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", key.id, key.secret);
-	rc = sealed_file_create(dirname(home), path, buf_view(&text), &why);
+	rc = sealed_file_create(home, path, buf_view(&text), &why);
 	if (rc < 0)
 		fail(error, "%.*s", BYTES_ARG(why));
 	explicit_bzero(&key, sizeof key);

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -107,10 +106,10 @@ int file_sync(const char *path)
 
 int file_sync_parent(const char *path)
 {
-	char *copy = mem_str(path);
-	int rc = file_sync(dirname(copy));
+	char *dir = file_dir_of(path);
+	int rc = file_sync(dir);
 
-	free(copy);
+	free(dir);
 	return rc;
 }
 
@@ -248,6 +247,26 @@ int file_replace(const char *path, struct bytes text, unsigned flags)
 		return -1;
 	}
 	return 0;
+}
+
+char *file_dir_of(const char *path)
+{
+	size_t n = strlen(path);
+
+	while (n > 1 && path[n - 1] == '/')
+		n--;
+	while (n > 0 && path[n - 1] != '/')
+		n--;
+	while (n > 1 && path[n - 1] == '/')
+		n--;
+	return n > 0 ? mem_fmt("%.*s", (int)n, path) : mem_str(".");
+}
+
+const char *file_name_of(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL ? slash + 1 : path;
 }
 
 bool file_exists(const char *dir, const char *name)

@@ -15,6 +15,13 @@ int file_read(const char *path, struct buf *out); /* appends to out.  EFBIG: the
 int file_read_fd(int fd, struct buf *out);        /* the same, to the end of an open file, a pipe or a socket */
 int file_read_text(const char *path, struct buf *out); /* a file that people edit, into an empty out; see text_decode */
 
+/*
+ * These replace dirname and basename.  dirname changes its argument, there are two different functions called basename,
+ * and C23 rejects the declaration in musl before 1.2.5.
+ */
+char *file_dir_of(const char *path); /* as dirname: "a" for "a/b" and "a/b/", "." for "b".  The caller frees it */
+const char *file_name_of(const char *path); /* the part after the last slash, which may be empty */
+
 bool file_exists(const char *dir, const char *name);
 bool file_is_same(const char *a, const char *b);            /* both paths lead to one file */
 bool file_has_ending(const char *name, const char *ending); /* and something before it */

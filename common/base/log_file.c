@@ -1,10 +1,10 @@
 #include "base/log_file.h"
 
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -24,15 +24,18 @@ bool log_file_is_stderr(int fd)
 
 static bool reopen(const char *path, bool with_stdout)
 {
-	char old[PATH_MAX], dir[PATH_MAX];
+	char old[PATH_MAX], dir[PATH_MAX], *slash;
 	struct stat named;
 	int fd;
 
 	if (stat(path, &named) == 0 && named.st_size > LOG_FILE_BYTES_MAX &&
 	    snprintf(old, sizeof old, "%s.1", path) < (int)sizeof old)
 		rename(path, old);
-	if (snprintf(dir, sizeof dir, "%s", path) < (int)sizeof dir)
-		mkdir(dirname(dir), 0700);
+	/* file_dir_of would allocate, and the line that is due may say that memory has run out. */
+	if (snprintf(dir, sizeof dir, "%s", path) < (int)sizeof dir && (slash = strrchr(dir, '/')) != NULL) {
+		*slash = '\0';
+		mkdir(dir, 0700);
+	}
 	fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return false;

@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -254,7 +253,7 @@ char *spawn_own_dir(void)
 
 	if (readlink(SPAWN_SELF, path, sizeof path - 1) < 0 || (stat(path, &st) != 0 && errno != ENOENT))
 		return NULL;
-	return mem_str(dirname(path));
+	return file_dir_of(path);
 }
 
 /* Without /proc the path leads nowhere.  The current directory may have anybody's program of that name. */

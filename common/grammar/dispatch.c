@@ -9,6 +9,7 @@
 
 #include "aws/profile.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
@@ -218,13 +219,13 @@ int dispatch_main(const char *program, const struct opt_command *own, int argc, 
 	int i;
 
 	log_open_tool("ddb");
-	prctl(PR_SET_NAME, basename(argv[0])); /* scripts look for the supervisor by the name ddb */
+	prctl(PR_SET_NAME, file_name_of(argv[0])); /* scripts look for the supervisor by the name ddb */
 	reaper_start(argv);
 	setlocale(LC_CTYPE, ""); /* libsmartcols must know which characters are printable */
 	i = opt_read(&usage, argc, argv, &say);
 	c = i > 0 ? command_find(argv[i]) : NULL;
 	/* The name alone proves no direct call: a wrapper script or an emulator loses the one that ddb has passed. */
-	if (dash != NULL && command_find(dash + 1) != NULL && strcmp(basename(argv[0]), program) == 0 &&
+	if (dash != NULL && command_find(dash + 1) != NULL && strcmp(file_name_of(argv[0]), program) == 0 &&
 	    (c == NULL || strcmp(c->program, program) != 0))
 		exec_as_command(dash, argc, argv);
 	if (i == OPT_TOLD && bytes_starts(buf_view(&say), BYTES_LIT("usage:")))

@@ -131,7 +131,7 @@ bool home_memory_is(const char *home)
 	int mark = open_mark(home);
 
 	if (mark < 0)
-		return has_our_name(basename(home)) && !home_exists(home);
+		return has_our_name(file_name_of(home)) && !home_exists(home);
 	close(mark);
 	return true;
 }

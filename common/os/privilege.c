@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
-#include <libgen.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -236,18 +235,17 @@ static bool belongs_to_root(const char *path)
 struct privilege privilege_for_output(const char *path)
 {
 	struct privilege turn = { 0 };
-	char *copy, *dir, *home;
+	char *dir, *home;
 
 	if (geteuid() != 0)
 		return privilege_for_file(path);
-	copy = mem_str(path);
-	dir = dirname(copy);
+	dir = file_dir_of(path);
 	if (!belongs_to_root(dir) && !belongs_to_root(path)) {
 		home = ancestor_with(dir, "cluster");
 		turn = turn_to_owner(home == NULL && file_is_same(dir, TRIGGER_STATE) ? dir : home, dir);
 		free(home);
 	}
-	free(copy);
+	free(dir);
 	return turn;
 }
 

@@ -1,7 +1,6 @@
 #include "encrypt/encrypt_key_file.h"
 
 #include <errno.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -81,14 +80,16 @@ static int end(struct edit *e, const char *path, int code)
 /* A link is followed, so that the file changes and the link stays.  To be freed; NULL with errno. */
 static char *resolve(const char *file)
 {
-	char *real = realpath(file, NULL), *for_dir = mem_str(file), *for_name = mem_str(file), dir[PATH_MAX];
+	const char *name = file_name_of(file);
+	char *real = realpath(file, NULL), *parent, dir[PATH_MAX];
 	struct stat st;
 
-	if (real == NULL && errno == ENOENT && file[0] != '\0' && lstat(file, &st) != 0 &&
-	    realpath(dirname(for_dir), dir) != NULL)
-		real = mem_fmt("%s/%s", strcmp(dir, "/") == 0 ? "" : dir, basename(for_name));
-	free(for_dir);
-	free(for_name);
+	if (real != NULL || errno != ENOENT || name[0] == '\0' || lstat(file, &st) == 0)
+		return real;
+	parent = file_dir_of(file);
+	if (realpath(parent, dir) != NULL)
+		real = mem_fmt("%s/%s", strcmp(dir, "/") == 0 ? "" : dir, name);
+	free(parent);
 	return real;
 }
 

@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -114,7 +113,7 @@ static struct repo *dir_open(const struct repo_options *o, const char *path, str
 {
 	struct dir *d = mem_new(sizeof *d);
 	size_t n = strlen(path);
-	char *copy;
+	char *parent;
 	struct privilege turn;
 	bool fine;
 
@@ -123,11 +122,11 @@ static struct repo *dir_open(const struct repo_options *o, const char *path, str
 		n--;
 	d->path = mem_copy(path, n);
 	d->fd = -1;
-	copy = mem_str(d->path);
+	parent = file_dir_of(d->path);
 	turn = dir_turn(&d->repo);
-	fine = n > 0 && (open_root(d) == 0 || (errno == ENOENT && access(dirname(copy), X_OK) == 0));
+	fine = n > 0 && (open_root(d) == 0 || (errno == ENOENT && access(parent, X_OK) == 0));
 	privilege_end(&turn);
-	free(copy);
+	free(parent);
 	if (fine)
 		return &d->repo;
 	buf_fmt(why, "dir:%s: %s", path, n > 0 ? strerror(errno) : "the path of a directory is missing");

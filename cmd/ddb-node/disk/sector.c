@@ -3,13 +3,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/mem.h"
 #include "home/files/home_store.h"
 
@@ -65,15 +65,15 @@ static ssize_t read_witness(int dir, const char *name)
 /* If the directory has no other file with data, it must do as the witness itself. */
 static bool others_are_readable(const char *file)
 {
-	const char *slash = strrchr(file, '/'), *name = slash != NULL ? slash + 1 : file;
-	char *copy = mem_str(file);
-	DIR *dir = opendir(dirname(copy));
+	const char *name = file_name_of(file);
+	char *parent = file_dir_of(file);
+	DIR *dir = opendir(parent);
 	const struct dirent *e;
 	unsigned failures = 0;
 	ssize_t got = 0;
 	bool readable;
 
-	free(copy);
+	free(parent);
 	if (dir == NULL)
 		return false;
 	/* To close a descriptor of the manifest would release SQLite's lock. */

@@ -3,7 +3,6 @@
  * become settings, and ddb.service takes the home over.
  */
 #include <errno.h>
-#include <libgen.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -129,7 +128,7 @@ static int make_host_key(const char *file, const char *home)
 	const uid_t uid = getuid();
 	const gid_t gid = getgid();
 	struct privilege p = privilege_for_file(file);
-	char *copy = mem_str(file), *dir = dirname(copy), real[PATH_MAX];
+	char *dir = file_dir_of(file), real[PATH_MAX];
 	mode_t mask = umask(022);
 	struct stat st;
 	int code = 0;
@@ -149,7 +148,7 @@ static int make_host_key(const char *file, const char *home)
 	}
 	umask(mask);
 	privilege_end(&p);
-	free(copy);
+	free(dir);
 	return code;
 }
 
@@ -245,7 +244,7 @@ static int mark_machine(void)
 {
 	const char *text = "While this file exists, ddb.service makes no new cluster.  See ddb-service(7).\n";
 	struct privilege p = privilege_for_file(HOME_INSTALLED_MARK);
-	char path[] = HOME_INSTALLED_MARK, *dir = dirname(path);
+	char *dir = file_dir_of(HOME_INSTALLED_MARK);
 	mode_t mask = umask(022);
 	int code = make_public_dir(dir) ? 0 : file_failed(dir);
 
@@ -253,6 +252,7 @@ static int mark_machine(void)
 		code = DDB_EXIT_IO;
 	umask(mask);
 	privilege_end(&p);
+	free(dir);
 	return code;
 }
 

@@ -1,13 +1,13 @@
 #include "disk/run/manifest.h"
 
 #include <errno.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/fault.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "crypto/sealed_value.h"
@@ -63,15 +63,14 @@ static_assert(STATEMENTS <= MANIFEST_STATEMENTS_MAX, "room for all of them");
 static void set_held(struct manifest *m, bool held)
 {
 	static const char *const names[] = { MANIFEST_FILE, MANIFEST_FILE "-wal" };
-	char *copy = mem_str(m->path);
-	const char *dir = dirname(copy);
+	char *dir = file_dir_of(m->path);
 
 	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
 		if (m->held[i] != NULL)
 			held_drop(dir, names[i]);
 		m->held[i] = held ? held_add(-1, dir, names[i], HELD_STATE) : NULL;
 	}
-	free(copy);
+	free(dir);
 }
 
 int manifest_damaged(struct manifest *m)

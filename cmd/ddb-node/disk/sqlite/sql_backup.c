@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +21,8 @@
 
 struct sql_backup {
 	int dir;
-	char *path, *name;          /* name points into path */
+	char *path;
+	const char *name;           /* points into path */
 	uint64_t bytes, dump_bytes; /* of the file; 0: there is none */
 	struct buf noted;
 	bool mended;
@@ -294,14 +294,13 @@ static int reconcile(struct sql_backup *b, sqlite3 *own, const char *path, const
 struct sql_backup *sql_backup_open(const char *path, const char *progress)
 {
 	struct sql_backup *b = mem_new(sizeof *b);
-	char *dir = mem_str(path), *slash;
+	char *dir = file_dir_of(path);
 	sqlite3 *own = NULL;
 	int r = -1;
 
 	b->path = mem_fmt("%s" SQL_BACKUP_SUFFIX, path);
-	slash = strrchr(b->path, '/');
-	b->name = slash != NULL ? slash + 1 : b->path;
-	b->dir = open(dirname(dir), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	b->name = file_name_of(b->path);
+	b->dir = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (b->dir < 0)
 		file_failed(path);
 	else if (file_is_syncing() && (own = read_backup(b, &b->bytes)) != NULL)

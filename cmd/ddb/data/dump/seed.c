@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/dump/load.h"
@@ -107,15 +108,10 @@ static int list_directory(const char *path, struct dir_files *files)
 	return 0;
 }
 
-static const char *last_name(const char *path)
-{
-	return strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
-}
-
 /* "orders" for DIR/orders.csv.gz; to be freed. */
 static char *table_of_file(const char *path)
 {
-	char *name = mem_str(last_name(path)), *dot = strrchr(name, '.');
+	char *name = mem_str(file_name_of(path)), *dot = strrchr(name, '.');
 
 	if (dot != NULL && (strcasecmp(dot, ".gz") == 0 || strcasecmp(dot, ".zst") == 0)) {
 		*dot = '\0';
@@ -438,11 +434,11 @@ static int add_table_directory(struct seed *s, const char *path)
 	int code;
 
 	if (dir_is_file(schema) && dir_is_directory(pages))
-		code = s->surveying ? 0 : add_source(s, path, NULL, last_name(path), false);
+		code = s->surveying ? 0 : add_source(s, path, NULL, file_name_of(path), false);
 	else
 		code = export != NULL ? manifest_files(export, &files) : list_directory(path, &files);
 	for (size_t i = 0; code == 0 && i < files.n; i++)
-		code = dir_is_file(files.v[i]) ? add_seed_file(s, files.v[i], last_name(path))
+		code = dir_is_file(files.v[i]) ? add_seed_file(s, files.v[i], file_name_of(path))
 		                               : refuse_special(files.v[i]);
 	dir_files_fini(&files);
 	free(export);

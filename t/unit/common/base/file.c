@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -130,7 +131,28 @@ TEST(output_keeps_its_mode_and_has_one_writer)
 	CHECK(access(temp, F_OK) != 0);
 }
 
-CHECK_MAIN(X(durable_syncs_the_file_before_the_rename_and_the_directory_after_it)
+TEST(the_directory_of_a_path_is_that_of_dirname)
+{
+	static const char *const paths[] = { "", "a", "a/", "/", "///", "/a", "/a/", "a/b", "a//b//", "/a/b/c", "./a", "..", "../a" };
+
+	for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+		char *copy = strdup(paths[i]), *got = file_dir_of(paths[i]);
+
+		CHECK_STR(got, dirname(copy));
+		free(got);
+		free(copy);
+	}
+}
+
+TEST(the_name_of_a_path_follows_its_last_slash)
+{
+	CHECK_STR(file_name_of("/a/b.c"), "b.c");
+	CHECK_STR(file_name_of("b"), "b");
+	CHECK_STR(file_name_of("a/"), "");
+}
+
+CHECK_MAIN(X(the_directory_of_a_path_is_that_of_dirname) X(the_name_of_a_path_follows_its_last_slash)
+	X(durable_syncs_the_file_before_the_rename_and_the_directory_after_it)
 	X(a_failed_sync_keeps_the_old_contents) X(only_output_may_be_in_a_directory_without_fsync)
 	X(a_secret_is_private_even_over_a_leftover) X(streamed_contents_appear_at_the_commit_or_never)
 	X(output_keeps_its_mode_and_has_one_writer))
