@@ -28,7 +28,7 @@ export DDB_ROOT
 # The programs under test.  The sanitizer pass of `make check-all` names others, and sets SANITIZED.  Those in PLAIN_BIN never have sanitizers.
 PLAIN_BIN=$DDB_ROOT/bin
 export DDB_TEST_BIN=${DDB_TEST_BIN:-$PLAIN_BIN}
-# python3 and aws are Debian's.  All other programs are the caller's, because the gcc and node in /usr/bin may be too old.
+# python3, aws and bats are Debian's.  All other programs are the caller's, because the gcc and node in /usr/bin may be too old.
 [ -n "${DDB_TESTS:-}" ] || export PATH="$DDB_TEST_BIN:$DDB_ROOT/t/bash/debian:$PATH"
 export LC_ALL=C.UTF-8 NO_COLOR=1 AWS_PAGER=
 # What the caller's shell says about clusters and accounts is none of the tests' business.
