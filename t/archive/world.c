@@ -40,6 +40,7 @@ void world_fail(const char *fmt, ...)
 
 	va_start(ap, fmt);
 	seeds_fail(fmt, ap);
+	va_end(ap);
 }
 
 /* Each seed has only some kinds of faults, so that the judge can ask for all that the others would excuse. */

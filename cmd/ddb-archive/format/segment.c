@@ -67,7 +67,7 @@ static struct manifest_row row_ahead(void *reader, size_t i)
 {
 	const struct segment_reader *r = reader;
 
-	return find_cached(r, &r->v[i].row, NULL) ? (struct manifest_row){ .object = NULL } : r->v[i].row;
+	return !find_cached(r, &r->v[i].row, NULL) ? r->v[i].row : (struct manifest_row){ .object = NULL };
 }
 
 /* Get the object of v[r->next]. */

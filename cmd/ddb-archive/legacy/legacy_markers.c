@@ -254,7 +254,8 @@ static enum repo_result check_periods(struct archive *a, struct legacy_tables *t
 	enum repo_result r = REPO_OK;
 	bool is_outdated = false;
 
-	for (const struct table_change *x = v; x < v + n && r == REPO_OK; x++) {
+	for (size_t i = 0; i < n && r == REPO_OK; i++) {
+		const struct table_change *x = &v[i];
 		struct manifest_row row = { x->row.key, .is_deleted = true };
 		struct coverage found;
 
