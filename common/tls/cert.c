@@ -58,7 +58,7 @@ static void extend(X509 *x, X509 *issuer, int id, const char *value)
 static X509 *begin(EVP_PKEY *key, const char *unit, const char *name, unsigned days)
 {
 	X509 *x = X509_new();
-	X509_NAME *subject;
+	X509_NAME *subject = X509_NAME_new();
 	BIGNUM *serial = BN_new();
 	uint8_t random[SERIAL_BYTES];
 
@@ -70,11 +70,13 @@ static X509 *begin(EVP_PKEY *key, const char *unit, const char *name, unsigned d
 	assert(X509_set_version(x, X509_VERSION_3) == 1 && X509_set_pubkey(x, key) == 1);
 	assert(X509_gmtime_adj(X509_getm_notBefore(x), -EARLY_S) != NULL);
 	assert(X509_time_adj_ex(X509_getm_notAfter(x), (int)days, 0, NULL) != NULL);
-	subject = X509_get_subject_name(x);
+	assert(subject != NULL);
 	assert(X509_NAME_add_entry_by_txt(subject, "OU", MBSTRING_UTF8, (const unsigned char *)unit, -1, -1, 0) == 1);
 	/* A common name has 64 bytes at most.  It is never compared. */
 	assert(X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, (const unsigned char *)name,
 	                                  (int)strnlen(name, 64), -1, 0) == 1);
+	assert(X509_set_subject_name(x, subject) == 1);
+	X509_NAME_free(subject);
 	return x;
 }
 
@@ -194,9 +196,19 @@ static void put_names(const uint8_t cluster[16], const struct cert_host *h, stru
 	buf_u8(out, 0);
 }
 
+static bool has_unit(const X509 *x, const char *unit)
+{
+	const X509_NAME *subject = X509_get_subject_name(x);
+	int at = X509_NAME_get_index_by_NID(subject, NID_organizationalUnitName, -1);
+	const ASN1_STRING *text = at >= 0 ? X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)) : NULL;
+
+	return text != NULL &&
+	       bytes_is((struct bytes){ ASN1_STRING_get0_data(text), (size_t)ASN1_STRING_length(text) }, unit);
+}
+
 static bool fits(X509 *ca, EVP_PKEY *key, const uint8_t cluster[16], struct buf *why)
 {
-	char unit[PREFIX_BYTES + 1], is[PREFIX_BYTES + 1] = "";
+	char unit[PREFIX_BYTES + 1];
 
 	prefix(cluster, unit);
 	unit[PREFIX_BYTES - 1] = '\0';
@@ -204,8 +216,7 @@ static bool fits(X509 *ca, EVP_PKEY *key, const uint8_t cluster[16], struct buf 
 		buf_str(why, "the authority's certificate is not a valid CA certificate");
 	else if (key == NULL || X509_check_private_key(ca, key) != 1)
 		buf_str(why, "the authority's key does not belong to its certificate");
-	else if (X509_NAME_get_text_by_NID(X509_get_subject_name(ca), NID_organizationalUnitName, is, sizeof is) < 0 ||
-	         strcmp(is, unit) != 0)
+	else if (!has_unit(ca, unit))
 		buf_str(why, "this is another cluster's authority");
 	ERR_clear_error();
 	return why->n == 0;
@@ -248,7 +259,7 @@ bool cert_issue(struct bytes authority, struct bytes authority_key, const uint8_
 	key = h->key.n > 0 ? get_key(h->key) : new_key();
 	if (key == NULL)
 		buf_str(why, "the host's private key cannot be read");
-	else if (fits(ca, ca_key, cluster, why) && X509_cmp_current_time(X509_get0_notAfter(ca)) < 0)
+	else if (fits(ca, ca_key, cluster, why) && ASN1_TIME_cmp_time_t(X509_get0_notAfter(ca), time(NULL)) <= 0)
 		buf_str(why, "the authority's certificate has expired");
 	ok = why->n == 0;
 	if (ok) {
