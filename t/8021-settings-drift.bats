@@ -111,7 +111,11 @@ fails_with() { # HOST PATTERN
 	run -3 at a key adopt --archive
 	assert_output --partial 'c/archive.key must have 64 hexadecimal digits a line'
 	assert_equal "$(<c/archive.key)" nonsense
-	printf '%064d\r\n' 7 >c/archive.key
+	# A slow editor has emptied the file, and writes to it only after the host has looked at it.
+	{
+		wait_for grep -q 'c/archive.key is empty; remove that file' c/log/router.log >&2
+		printf '%064d\r\n' 7
+	} >c/archive.key
 	wait_for grep -q "$first" c/archive.key
 	at c key adopt --archive
 	assert_equal "$(cat {a,b,c,d}/archive.key | sort | uniq -c | awk '{ print $1 }' | xargs)" '4 4 4'

@@ -131,14 +131,34 @@ static bool put_file(struct applying *a, const char *name, struct bytes contents
 	return ok;
 }
 
-/* Only once, or an operator could never remove an old key from the file. */
+static bool has_empty_key_file(const char *home)
+{
+	char *path = mem_fmt("%s/" SETTINGS_ARCHIVE_KEY_FILE, home);
+	struct stat st;
+	bool is_empty = stat(path, &st) == 0 && st.st_size == 0;
+
+	free(path);
+	return is_empty;
+}
+
+/*
+ * Only once, or an operator could never remove an old key from the file.
+ *
+ * An editor or a shell empties the file before it writes the new contents.  If the file were replaced in between, those
+ * contents would go to a file without a name, and their keys would be lost.  So an empty file stays until a later try.
+ */
 static void put_archive_keys(struct applying *a, struct bytes sealed, struct bytes plain)
 {
 	struct buf why = { 0 };
 
 	if (has_file(a, SETTINGS_COPY_ARCHIVE_KEYS, sealed))
 		return;
-	if (settings_archive_take_keys(a->home, plain, &why))
+	if (has_empty_key_file(a->home))
+		fail(a,
+		     "it cannot take the keys of the archive: %s/" SETTINGS_ARCHIVE_KEY_FILE
+		     " is empty; remove that file",
+		     a->home);
+	else if (settings_archive_take_keys(a->home, plain, &why))
 		put_file(a, SETTINGS_COPY_ARCHIVE_KEYS, sealed, PUBLIC);
 	else
 		fail(a, "it cannot take the keys of the archive: %.*s", BYTES_ARG(why));
