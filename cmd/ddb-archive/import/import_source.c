@@ -85,7 +85,8 @@ ssize_t import_source_read(void *download, void *to, size_t n)
 		d->at += left;
 	}
 	n = n < left ? n : left;
-	memcpy(to, d->part.p + d->part_at, n);
+	if (n > 0) /* an empty file has no part */
+		memcpy(to, d->part.p + d->part_at, n);
 	d->part_at += n;
 	return (ssize_t)n;
 }
