@@ -24,6 +24,21 @@
 
 static char all[PATH_MAX], own[PATH_MAX];
 
+/*
+ * The allocator of AddressSanitizer reads the clock, also when dlsym frees memory, and dlsym must not be entered twice.  So clock_gettime
+ * calls neither dlsym nor syscall, which other preloaded libraries find by dlsym.  This function serves until the constructor has run.
+ * The other clocks read zero until then, so that they never go back.
+ */
+static int read_early(clockid_t id, struct timespec *t)
+{
+	*t = (struct timespec){ 0 };
+	if (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE)
+		return timespec_get(t, TIME_UTC) != 0 ? 0 : -1;
+	return 0;
+}
+
+static int (*real)(clockid_t, struct timespec *) = read_early;
+
 static void name_daemon(int argc, char **argv)
 {
 	const char *program = basename(argv[0]);
@@ -45,6 +60,7 @@ __attribute__((constructor)) static void find_clocks(int argc, char **argv)
 {
 	const char *dir = getenv("TEST_CLOCKS");
 
+	real = (typeof(real))dlsym(RTLD_NEXT, "clock_gettime");
 	if (dir == NULL || argc < 1)
 		return;
 	name_daemon(argc, argv);
@@ -67,11 +83,8 @@ static int64_t offset_us(const char *link)
 
 int clock_gettime(clockid_t id, struct timespec *t)
 {
-	static int (*_Atomic real)(clockid_t, struct timespec *);
 	int64_t ns;
 
-	if (real == NULL)
-		real = (int (*)(clockid_t, struct timespec *))dlsym(RTLD_NEXT, "clock_gettime");
 	if (id != CLOCK_REALTIME && id != CLOCK_REALTIME_COARSE)
 		return real(id, t);
 	ns = (offset_us(all) + offset_us(own)) * 1000;
