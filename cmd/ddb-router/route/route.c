@@ -336,7 +336,7 @@ static bool is_believed(struct router *r, const struct msg_route *m)
 	return m->result != RESULT_NO_TABLE || clock_ms() >= r->doubt_ms + ROUTE_LIST_DOUBT_MS;
 }
 
-inline bool route_read_answer(struct router *r, unsigned type, struct bytes body, struct msg_route *m)
+bool route_read_answer(struct router *r, unsigned type, struct bytes body, struct msg_route *m)
 {
 	if (type != MSG_route || !msg_get_route(body, m, MSG_VERSION))
 		return false;
