@@ -64,6 +64,12 @@ has_plain() {
 	assert [ ! -e "$DDB_HOME" ]
 }
 
+@test "new-key: ignores slashes at the end of a new file's name" {
+	run -0 ddb encrypt new-key second//
+	assert_output --partial "second"
+	assert_equal "$(stat -c '%F %a' second)" 'regular file 600'
+}
+
 @test "new-key: changes nothing that is no private key file, and loses no key to a second command" {
 	local i pids=() made=0
 	(umask 077 && echo 'root:x:0:0' >other)

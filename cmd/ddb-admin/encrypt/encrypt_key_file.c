@@ -80,16 +80,19 @@ static int end(struct edit *e, const char *path, int code)
 /* A link is followed, so that the file changes and the link stays.  To be freed; NULL with errno. */
 static char *resolve(const char *file)
 {
-	const char *name = file_name_of(file);
-	char *real = realpath(file, NULL), *parent, dir[PATH_MAX];
+	char *real = realpath(file, NULL), *trimmed, *parent, dir[PATH_MAX];
 	struct stat st;
 
-	if (real != NULL || errno != ENOENT || name[0] == '\0' || lstat(file, &st) == 0)
+	if (real != NULL || errno != ENOENT || file[0] == '\0' || lstat(file, &st) == 0)
 		return real;
-	parent = file_dir_of(file);
+	trimmed = mem_str(file);
+	for (size_t n = strlen(trimmed); n > 1 && trimmed[n - 1] == '/'; n--)
+		trimmed[n - 1] = '\0';
+	parent = file_dir_of(trimmed);
 	if (realpath(parent, dir) != NULL)
-		real = mem_fmt("%s/%s", strcmp(dir, "/") == 0 ? "" : dir, name);
+		real = mem_fmt("%s/%s", strcmp(dir, "/") == 0 ? "" : dir, file_name_of(trimmed));
 	free(parent);
+	free(trimmed);
 	return real;
 }
 
