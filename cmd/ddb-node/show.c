@@ -155,8 +155,7 @@ static void show_group(void *arg, uint64_t group, const struct store_meta *meta)
  */
 static char *log_beside(const char *store)
 {
-	const char *slash = strrchr(store, '/');
-	struct bytes name = bytes_str(slash != NULL ? slash + 1 : store);
+	struct bytes name = bytes_str(file_name_of(store));
 	struct bytes node = { (const uint8_t *)store, strlen(store) - name.n };
 
 	if (!bytes_ends(name, BYTES_LIT("store")))

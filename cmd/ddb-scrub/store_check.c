@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "child.h"
@@ -52,8 +53,7 @@ static int add_store_finding(struct store_checking *c, const char *file, struct 
 /* A node that is down, or of an earlier version, is told again by the next run. */
 static void have_repaired(const struct store_checking *c, const char *path)
 {
-	const char *slash = strrchr(path, '/');
-	struct msg_file_suspect m = { strtoull(slash != NULL ? slash + 1 : path, NULL, 16) };
+	struct msg_file_suspect m = { strtoull(file_name_of(path), NULL, 16) };
 	struct buf q = { 0 }, answer = { 0 };
 
 	msg_put_file_suspect(&q, &m, MSG_VERSION);

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "crypto/host_keys.h"
@@ -155,9 +156,7 @@ static int read_file(const struct file *f, uint8_t *p, size_t n, size_t *got)
 
 static uint64_t sequence_of(const char *path)
 {
-	const char *slash = strrchr(path, '/');
-
-	return strtoull(slash != NULL ? slash + 1 : path, NULL, 10);
+	return strtoull(file_name_of(path), NULL, 10);
 }
 
 static enum scan_verdict read_headers(struct scanner *s)

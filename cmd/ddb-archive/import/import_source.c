@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/file.h"
 #include "base/mem.h"
 #include "format/object.h"
 
@@ -15,9 +16,8 @@ static bool is_manifest(const char *name)
 	static const char *const names[] = { "manifest-files.checksum", "manifest-files.json",
 		                             "manifest-files.md5",      "manifest-summary.checksum",
 		                             "manifest-summary.json",   "manifest-summary.md5" };
-	const char *slash = strrchr(name, '/');
 
-	return bytes_among(bytes_str(slash != NULL ? slash + 1 : name), names, ARRAY_LEN(names));
+	return bytes_among(bytes_str(file_name_of(name)), names, ARRAY_LEN(names));
 }
 
 /* S3 tools use empty objects as folders. */

@@ -137,8 +137,7 @@ static int make_host_key(const char *file, const char *home)
 		if (!make_public_dir(dir) || realpath(dir, real) == NULL) {
 			code = file_failed(dir);
 		} else {
-			const char *slash = strrchr(file, '/');
-			char *path = mem_fmt("%s/%s", real, slash != NULL ? slash + 1 : file);
+			char *path = mem_fmt("%s/%s", real, file_name_of(file));
 
 			code = encrypt_source_check_place(path, home);
 			if (code == 0)

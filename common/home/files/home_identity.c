@@ -30,7 +30,7 @@ void home_identity_put(struct buf *text, const struct home_identity *id)
 
 static char *backup_of(const char *path)
 {
-	const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+	const char *name = file_name_of(path);
 
 	return mem_fmt("%.*swal/%s-backup", (int)(name - path), path, name);
 }
