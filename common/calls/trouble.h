@@ -14,8 +14,8 @@ struct net_peer;
 #define TROUBLE_TELL_MS 1000  /* how often trouble_tell is to be called */
 #define TROUBLE_KEPT_MS 30000 /* autoadmin forgets a trouble that is not repeated for so long */
 #define TROUBLE_TEXT_MAX 1024
-#define TROUBLE_LOSS \
-	31 /* a cause: it may end because an operator accepts it, so no event says that anything works again */
+/* A cause whose trouble may end because an operator accepts the loss.  No event then says that anything works again. */
+#define TROUBLE_LOSS 31
 #define TROUBLE_REPAIRED ".repaired" /* a file with this suffix beside a finding of ddb-scrub ends its trouble */
 
 struct trouble {

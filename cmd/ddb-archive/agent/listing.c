@@ -6,8 +6,7 @@
  *
  * The records of a folder are read again if a manifest has changed.  A folder of format 1 does not show that, and
  * reading thousands of its backups takes seconds.  But once the cluster has a manifest, it converts any folder that it
- * changes.
- * So a predecessor that still has format 1 is read only after the pause.
+ * changes.  So a predecessor that still has format 1 is read only after the pause.
  */
 #include "agent/listing.h"
 

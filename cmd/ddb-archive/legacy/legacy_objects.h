@@ -26,8 +26,8 @@ enum legacy_kind legacy_objects_kind(const char *name);
 
 /* Add a row for each object that is not foreign, with its name as the key.  Names below `from` may be left out. */
 enum repo_result legacy_objects_list(struct archive *a, const char *prefix, const char *from, struct row_list *out);
-void legacy_objects_add(struct archive *a, const char *whole_name, uint64_t bytes,
-                        struct row_list *out); /* a listed one */
+/* The same for one object that the caller has listed. */
+void legacy_objects_add(struct archive *a, const char *whole_name, uint64_t bytes, struct row_list *out);
 
 /* The heads that a process has read.  Any thread may use it. */
 struct legacy_heads *legacy_heads_new(void);

@@ -25,8 +25,8 @@ struct legacy_times {
 	uint64_t read_at;   /* by this host's clock */
 };
 
-enum repo_result legacy_times_read(struct archive *a,
-                                   struct legacy_times *out); /* call legacy_times_fini in any case */
+/* Call legacy_times_fini whatever the result. */
+enum repo_result legacy_times_read(struct archive *a, struct legacy_times *out);
 void legacy_times_fini(struct legacy_times *t);
 struct legacy_time *legacy_times_find(const struct legacy_times *t, uint64_t table); /* NULL: it has none */
 /* Replace the objects that were read.  Tables with the time 0 are left out. */

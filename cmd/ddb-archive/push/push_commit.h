@@ -29,8 +29,7 @@ int push_commit_gap(const struct push_part *o, uint64_t limit, uint64_t *news);
 
 /*
  * In a folder of format 1 an upload counts at once, and a commit is not atomic.  So these commit what has to come
- * first:
- * the definition and the ranges of wrong clocks, or a partition's intent.  With a manifest they do nothing.
+ * first: the definition and the ranges of wrong clocks, or a partition's intent.  With a manifest they do nothing.
  */
 int push_commit_first(struct archive *a, struct push *p);
 int push_commit_part_first(const struct push_part *o);
@@ -38,7 +37,7 @@ int push_commit_part_first(const struct push_part *o);
 /* Has the table no floor yet, or an open gap?  Then the next time that is entered begins a period. */
 bool push_commit_begins_period(const struct coverage *row);
 uint64_t push_commit_losses(const struct coverage *row); /* as in struct push */
-uint64_t push_commit_time(const struct push *p,
-                          uint64_t time); /* the table's time after p's commit, given that before */
+/* The table's restorable time after p's commit, given that before it. */
+uint64_t push_commit_time(const struct push *p, uint64_t time);
 
 #endif

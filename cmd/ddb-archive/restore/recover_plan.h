@@ -70,8 +70,8 @@ struct recover_plan {
 
 	struct recover_plan_table *v; /* folder by folder, and in each by id; the oldest come first */
 	size_t n;
-	struct recover_plan_table
-		*hopeless; /* of these, only the cluster and the id are valid; see recover_plan_retry */
+	/* Tables without a complete state; see recover_plan_retry.  Only their cluster and their id are valid. */
+	struct recover_plan_table *hopeless;
 	size_t hopeless_n;
 	bool incomplete; /* something is missing or left out, and that has been logged */
 };

@@ -1,8 +1,8 @@
 /*
  * verify: one check of the archive.  It compares the storage with the manifest, works out what is lost, and records
- * that.
- * The commands verify and mend, the agent's periodic check, and jobs that meet damage differ only in what they read.
- * See DESIGN.  The functions return 0 whatever they find, or an exit code after logging why.
+ * the result.  The commands verify and mend, the agent's periodic check, and jobs that meet damage differ only in what
+ * they read; see DESIGN.
+ * The functions return 0 whatever they find, or an exit code after logging why.
  * Does not: take snapshots (mend.h), or delete a damaged object, which an operator may still restore from a copy.
  */
 #ifndef ARCHIVE_VERIFY_VERIFY_H

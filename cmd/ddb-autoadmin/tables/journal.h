@@ -1,7 +1,7 @@
 /*
  * journal: tells the agents of format level 10 when to rebuild their indexes of the archive's records
- * (ddb-protocol(5)).
- * Only they use its verbs.  The count is not stored, because each epoch has serial numbers of its own.
+ * (ddb-protocol(5)).  Only they use its verbs.  The count is not stored, because each epoch has serial numbers of its
+ * own.
  */
 #ifndef AUTOADMIN_JOURNAL_H
 #define AUTOADMIN_JOURNAL_H
