@@ -98,6 +98,53 @@ TEST(the_markers_that_concurrent_writers_leave_make_one_row)
 	bench_close();
 }
 
+TEST(a_name_is_a_marker_only_in_its_exact_form)
+{
+	struct coverage c;
+
+	bench_open();
+	put_objects(TABLE_DIR "floor/" HEX(10) " " TABLE_DIR "reach/" HEX(60));
+	put_objects("gap/" HEX(05) " gap/" HEX(05) "-" HEX(10) " gap/" HEX(05) "-" HEX(10) "-20 gap/" HEX(05) "-" HEX(10) "-" HEX(2g) " "
+	            "gap/" HEX(05) "-" HEX(10) "-" HEX(20) "- gap/" HEX(05) "-" HEX(10) "-" HEX(20) "-ack.bak");
+	put_objects("intent/" HEX(05) " intent/" HEX(05) "-" HEX(20) "-" HEX(30) "-" HEX(40) " "
+	            "intent/" HEX(05) "-" HEX(20) "-" HEX(30) "-" HEX(40) "-" HEX(01) "-" HEX(02));
+	c = table_as_read();
+	CHECK(c.floor == 0x10 && c.time == 0x60 && c.ranges == 0 && c.intents == 0);
+	coverage_fini(&c);
+	bench_close();
+}
+
+TEST(an_intent_whose_times_are_out_of_order_is_ignored)
+{
+	struct coverage c;
+
+	bench_open();
+	put_objects(TABLE_DIR "floor/" HEX(10) " " TABLE_DIR "reach/" HEX(60));
+	put_objects("intent/" HEX(05) "-" HEX(30) "-" HEX(20) "-" HEX(40) "-" HEX(01) " "
+	            "intent/" HEX(05) "-" HEX(20) "-" HEX(40) "-" HEX(30) "-" HEX(02) " "
+	            "intent/" HEX(05) "-" HEX(20) "-" HEX(20) "-" HEX(20) "-" HEX(03) " "
+	            "intent/" HEX(05) "-" HEX(20) "-" HEX(30) "-" HEX(40) "-" HEX(04)); /* only this one is valid */
+	c = table_as_read();
+	CHECK(c.intents == 1 && c.intent[0].nonce == 4);
+	coverage_fini(&c);
+	bench_close();
+}
+
+TEST(a_gap_whose_period_ends_before_it_begins_adds_no_restorable_time)
+{
+	struct coverage_period *v;
+	struct coverage c;
+
+	bench_open();
+	put_objects(TABLE_DIR "floor/" HEX(50) " " TABLE_DIR "reach/" HEX(60) " gap/" HEX(05) "-" HEX(30) "-" HEX(20));
+	c = table_as_read();
+	CHECK_INT(coverage_periods(&c, COVERAGE_LOST, &v), 1);
+	CHECK(v != NULL && v[0].from == 0x50 && v[0].to == 0x60);
+	free(v);
+	coverage_fini(&c);
+	bench_close();
+}
+
 /* One of the things that push, verify, prune and an operator do to a table. */
 static void change_table(struct coverage *c, uint64_t *dice)
 {
@@ -255,6 +302,19 @@ TEST(of_two_shared_objects_that_were_written_at_once_the_later_time_applies)
 	bench_close();
 }
 
+TEST(the_restorable_times_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
+{
+	bench_open();
+	put_objects(TABLE_DIR "def/" HEX(01));
+	confirm_in_new_process(100, 200);
+	CHECK_INT(in_folder("mv reach/* reach/7000000000000000"), 0);
+	confirm_in_new_process(100, 900);
+	CHECK(has_period(100, 900));
+	/* The name tells when the cluster last wrote, so the new one must not continue from the wrong one. */
+	CHECK_INT(in_folder("test $(ls reach | wc -l) = 1 && test -f reach/0*"), 0);
+	bench_close();
+}
+
 TEST(a_floor_that_prune_has_raised_does_not_end_a_later_gap)
 {
 	struct coverage c;
@@ -313,6 +373,34 @@ TEST(a_writer_does_not_go_on_after_a_segment_within_which_another_begins)
 	buf_fini(&raw);
 	process_end(&a);
 	bench_close();
+}
+
+/* An earlier version has merged the slots 1 to 8 and deleted their segments.  No later segment reveals that. */
+TEST(a_writer_that_is_behind_builds_nothing_on_a_name_that_was_freed)
+{
+	static const char *const freed[] = { GROUP_DIR "log/" HEX(01), GROUP_DIR "log/" HEX(03), GROUP_DIR "log/" HEX(08) };
+	struct buf raw = { 0 };
+
+	object_wrap(OBJECT_ZLIB, ITEM_EMPTY, BYTES_NONE, &raw);
+	for (size_t i = 0; i < ARRAY_LEN(freed); i++) {
+		struct upload u = { freed[i], ITEM_EMPTY, buf_view(&raw), .key_id = 0 };
+		struct row_list staged = { .n = 0 };
+		struct archive a;
+
+		bench_open();
+		put_objects(GROUP_DIR "merged/" HEX(08) "-" HEX(01));
+		a = process_begin(OLD_LEVEL);
+		CHECK_INT(legacy_upload_store(&a, &u, &staged), DDB_EXIT_BUSY);
+		CHECK_INT(legacy_upload_store(&a, &u, &staged), DDB_EXIT_BUSY); /* now it meets the object of its first attempt */
+		CHECK_INT(staged.n, 0);
+		u.key = GROUP_DIR "log/" HEX(09);
+		CHECK_INT(legacy_upload_store(&a, &u, &staged), 0);
+		CHECK_STR(keys_of(OLD_LEVEL, GROUP_DIR "log/"), HEX(01) " " HEX(09));
+		row_list_fini(&staged);
+		process_end(&a);
+		bench_close();
+	}
+	buf_fini(&raw);
 }
 
 /* --- the conversion */
@@ -375,4 +463,8 @@ CHECK_MAIN(X(a_merged_segment_hides_what_it_has_replaced_wherever_a_loop_begins)
            X(a_stalled_writer_neither_lowers_the_time_nor_moves_the_floor) X(a_floor_that_prune_has_raised_does_not_end_a_later_gap)
            X(of_two_shared_objects_that_were_written_at_once_the_later_time_applies) X(an_expired_table_is_deleted_with_all_its_markers)
            X(a_writer_does_not_go_on_after_a_segment_within_which_another_begins)
+           X(a_writer_that_is_behind_builds_nothing_on_a_name_that_was_freed)
+           X(the_restorable_times_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
+           X(a_name_is_a_marker_only_in_its_exact_form) X(an_intent_whose_times_are_out_of_order_is_ignored)
+           X(a_gap_whose_period_ends_before_it_begins_adds_no_restorable_time)
            X(a_row_that_is_stored_during_the_conversion_reaches_the_manifest))
