@@ -528,6 +528,36 @@ TEST(a_segment_of_format_1_from_another_copy_of_the_cluster_is_found)
 	bench_close();
 }
 
+static void append_slots(struct chain *c, uint64_t first, uint64_t last)
+{
+	struct buf list = { 0 };
+
+	add_entries(&list, first, last);
+	CHECK_INT(chain_append(&bench, c, buf_view(&list)), 0);
+	CHECK_INT(c->next, last + 1);
+	buf_fini(&list);
+}
+
+/* Two writers began at once, at the slots 1 and 3. */
+TEST(of_two_segments_that_end_at_one_slot_either_may_be_continued)
+{
+	for (size_t continued = 0; continued < 2; continued++) {
+		struct chain writer[2];
+
+		bench_open_at(FORMAT_LEVEL_MANIFEST - 1);
+		begin_table();
+		writer[0] = writer[1] = chain_of_bench();
+		writer[1].next = 3;
+		append_slots(&writer[0], 1, 8);
+		append_slots(&writer[1], 3, 5);
+		append_slots(&writer[1], 6, 8);
+		append_slots(&writer[continued], 9, 9);
+		put_coverage((struct coverage){ .floor = 500, .time = 9000 });
+		CHECK_INT(check_aloud(), 0);
+		bench_close();
+	}
+}
+
 TEST(a_snapshot_with_too_few_items_is_found)
 {
 	struct buf end = { 0 };
@@ -722,6 +752,7 @@ CHECK_MAIN(X(a_backup_is_read_again_if_a_check_has_found_damage_since_its_readin
 	X(only_the_keys_of_a_predecessors_offered_times_are_missed)
 	X(a_hole_in_one_partition_does_not_keep_the_present_of_the_next_from_being_read)
 	X(a_segment_of_format_1_from_another_copy_of_the_cluster_is_found) X(a_snapshot_with_too_few_items_is_found)
+	X(of_two_segments_that_end_at_one_slot_either_may_be_continued)
            X(a_lost_segment_also_costs_the_times_since_a_lock_that_it_releases)
            X(an_intact_archive_has_no_finding_and_is_not_written)
 	X(a_missing_segment_costs_the_times_up_to_the_next_snapshot_until_it_is_back)
