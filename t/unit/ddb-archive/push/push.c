@@ -168,7 +168,7 @@ TEST(a_first_push_that_is_overtaken_continues_the_other_one)
 	stop(&fast);
 }
 
-TEST(a_push_that_many_others_have_overtaken_reads_each_entry_once)
+TEST(a_push_that_many_others_have_overtaken_skips_the_entries_that_they_have_archived)
 {
 	struct push slow, fast = { .restorable_time = 0 };
 
@@ -181,7 +181,8 @@ TEST(a_push_that_many_others_have_overtaken_reads_each_entry_once)
 	append(&fake[0], 0);
 	fake[0].sent = 0;
 	CHECK_INT(push_run(&bench, &slow), 0);
-	CHECK(fake[0].sent <= 11);
+	/* It asks for the last archived entry to compare the histories, and the fake adds the new one.  Then it reads the new one. */
+	CHECK_INT(fake[0].sent, 2 + 1);
 	check_unbroken(fake[0].chosen + 1);
 	push_end(&fast);
 	stop(&slow);
@@ -588,7 +589,7 @@ TEST(a_new_process_notices_the_reset_of_an_idle_table)
 	X(a_busy_partition_gets_one_snapshot_although_it_has_to_catch_up_with_another) \
 	X(nodes_of_an_earlier_version_are_taken_at_their_word) \
 	X(a_first_push_that_is_overtaken_continues_the_other_one) \
-	X(a_push_that_many_others_have_overtaken_reads_each_entry_once) \
+	X(a_push_that_many_others_have_overtaken_skips_the_entries_that_they_have_archived) \
 	X(a_first_snapshot_that_fails_leaves_no_hole) \
 	X(a_first_snapshot_marks_where_the_log_begins) \
 	X(a_snapshot_goes_on_where_a_scan_has_paused) \
