@@ -212,6 +212,8 @@ static void add_periods(struct conversion *x, const struct row_list *markers)
 
 		if (!acknowledged)
 			archive_match(key, "gap/#-#-#", n);
+		if (MAX(n[1], n[2]) == COVERAGE_OPEN) /* no gap can begin then, and the row would be malformed */
+			continue;
 		if (c->ranges == 0 || n[1] > from) {
 			from = MAX(n[1], n[2]);
 			coverage_exclude(c, &(struct coverage_range){ COVERAGE_GAP, from, .to = COVERAGE_OPEN });

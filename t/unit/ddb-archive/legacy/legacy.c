@@ -302,6 +302,18 @@ TEST(of_two_shared_objects_that_were_written_at_once_the_later_time_applies)
 	bench_close();
 }
 
+TEST(a_gap_that_begins_after_all_times_is_ignored)
+{
+	struct coverage c;
+
+	bench_open();
+	put_objects(TABLE_DIR "floor/" HEX(10) " " TABLE_DIR "reach/" HEX(60) " gap/" HEX(05) "-" HEX(10) "-ffffffffffffffff");
+	c = table_as_read();
+	CHECK(c.floor == 0x10 && c.time == 0x60 && c.ranges == 0);
+	coverage_fini(&c);
+	bench_close();
+}
+
 TEST(the_restorable_times_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
 {
 	bench_open();
@@ -466,5 +478,5 @@ CHECK_MAIN(X(a_merged_segment_hides_what_it_has_replaced_wherever_a_loop_begins)
            X(a_writer_that_is_behind_builds_nothing_on_a_name_that_was_freed)
            X(the_restorable_times_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
            X(a_name_is_a_marker_only_in_its_exact_form) X(an_intent_whose_times_are_out_of_order_is_ignored)
-           X(a_gap_whose_period_ends_before_it_begins_adds_no_restorable_time)
+           X(a_gap_that_begins_after_all_times_is_ignored) X(a_gap_whose_period_ends_before_it_begins_adds_no_restorable_time)
            X(a_row_that_is_stored_during_the_conversion_reaches_the_manifest))
