@@ -129,6 +129,20 @@ column() { # FIELD
 	assert_output --partial bob
 }
 
+@test "copy: the advice about a damaged object names the copy, and works as printed" {
+	local object advice
+	two_states
+	copy_all
+	for object in $(later_objects "$WEST"); do
+		printf XXXX | dd of="$object" bs=1 seek=40 conv=notrunc status=none
+	done
+	new_cluster b
+	recover_copy 3
+	advice=$(grep -o "ddb-archive verify --cluster $OLD --repo [^\`]*" <<<"$stderr")
+	run -1 sh -c "$advice"
+	assert_output --regexp 'table west.* is damaged'
+}
+
 @test "copy: --apart keeps the writes of an intact table, whose later backup can be restored in any case" {
 	local backup table
 	two_states

@@ -106,6 +106,35 @@ has_forked() { # HOME
 	kit_restores 2 3
 }
 
+@test "kits: a kit from before the first key recovers the plain state, and recover names the missing key as the cause" {
+	WRITES=1
+	production
+	on real ddb put notes '{"id":"plain"}'
+	on real ddb backup notes
+	on real ddb kit save plain.kit
+	generation real 1
+	on real ddb down
+	start drill
+	on drill ddb-archive key --quiet
+	on drill ddb kit load plain.kit
+	run -3 on drill ddb-archive recover
+	assert_output --partial "the archive $FIRST has been encrypted with a key that this cluster does not have"
+	refute_output --partial 'damaged or missing'
+	assert_equal "$(on drill ddb scan notes --consistent)" '{"id":"plain"}'
+}
+
+@test "kits: the error about a missing key names the object once" {
+	WRITES=1
+	production
+	generation real 1
+	generation real 2
+	on real ddb down
+	start drill
+	on drill ddb kit load 1.kit
+	run -5 on drill ddb-archive restore --cluster "$FIRST" --print notes
+	assert_output --regexp "ddb-archive: $FIRST/t/[^ ]* is encrypted with the key"
+}
+
 @test "kits: a new snapshot of an idle table does not replace what its backup needs" {
 	WRITES=1
 	production

@@ -30,6 +30,7 @@ struct recover {
 	struct recover_plan plan;
 	struct access_object access;
 	const char *access_key;
+	const char *repo; /* as --repo has named it, or NULL */
 	bool dry, no_tables, merge, json;
 };
 
@@ -242,9 +243,9 @@ static const char *recover_table(struct recover *r, struct recover_plan_table *s
 		if (code == 0)
 			return is_whole && !s->partial ? "recovered" : "recovered in part";
 		if (code == DDB_EXIT_NEGATIVE)
-			log_err("table %s is left out; if an object is damaged, `ddb-archive verify --cluster %s` "
+			log_err("table %s is left out; if an object is damaged, `ddb-archive verify --cluster %s%s%s` "
 			        "shows the lost times, and --to-time recovers the table to an earlier one",
-			        s->as, s->cluster);
+			        s->as, s->cluster, r->repo != NULL ? " --repo " : "", r->repo != NULL ? r->repo : "");
 	}
 	r->plan.incomplete = true;
 	return leave_out(s, "left out");
@@ -398,6 +399,7 @@ int cmd_recover(int argc, char **argv)
 		r.plan.time = cmd_time(&usage, "--to-time", when, clock_wall_us());
 	if (when != NULL && r.plan.time == 0)
 		r.plan.time = 1; /* 0 would mean the latest */
+	r.repo = o.repo;
 	r.plan.names = argv + i;
 	r.plan.names_n = (size_t)(argc - i);
 	code = timeline_open(&a, &o);

@@ -340,7 +340,7 @@ int folder_info(struct archive *a, struct folder_info *out)
 	*out = (struct folder_info){ .newest = 0 };
 	if (r != REPO_OK)
 		return folder_failed(a, r);
-	*out = (struct folder_info){ s->manifest.head, s->newest, s->key_id, s->legacy != NULL };
+	*out = (struct folder_info){ s->manifest.head, s->newest, s->key_id, s->legacy != NULL, s->lacks_key };
 	folder_release(s);
 	return 0;
 }

@@ -474,7 +474,10 @@ int archive_failed(const struct archive *a, const char *name, enum repo_result r
 	           : r == REPO_UNAVAILABLE                                   ? DDB_EXIT_UNAVAILABLE
 	                                                                     : DDB_EXIT_IO;
 
-	archive_error(a, code, "%s: %s", name, repo_why(a->repo));
+	if (r == REPO_NO_KEY && bytes_starts(bytes_str(repo_why(a->repo)), bytes_str(name)))
+		archive_error(a, code, "%s", repo_why(a->repo));
+	else
+		archive_error(a, code, "%s: %s", name, repo_why(a->repo));
 	if (code != DDB_EXIT_NEGATIVE && !lacks_inherited_key)
 		health_pipe_send(HEALTH_PIPE_FAILED, repo_why(a->repo));
 	return code;

@@ -43,7 +43,12 @@ static int check_commits(struct recover_copy *c, const struct folder_info *info)
 	enum repo_result r = c->later > info->newest ? commit_list(&c->a, false, &l) : REPO_OK;
 
 	c->is_behind = info->newest > info->head.serial || c->later > (l.n > 0 ? l.v[0].serial : info->newest);
-	if (c->is_behind && r == REPO_OK)
+	if (info->lacks_key)
+		log_err("the archive %s has been encrypted with a key that this cluster does not have, so only its "
+		        "state "
+		        "from before that is recovered; `ddb kit load` adds the keys of a newer kit",
+		        c->a.id);
+	else if (c->is_behind && r == REPO_OK)
 		log_err("the archive %s is incomplete: commit %" PRIu64 " of its manifest is damaged or missing, so "
 		        "the last writes may be lost",
 		        c->a.id, MAX(c->later, info->newest));
