@@ -84,8 +84,12 @@ has_snapshots() { # N
 	printf XXXX | dd of="$(parts)" bs=1 seek=40 conv=notrunc status=none
 	cluster_start --replicas 1
 	wait_for has_problem 'table notes.* is damaged'
+	run -0 ddb-archive status
+	assert_line --regexp '^ddb-archive: .*the archive is damaged: table notes'
 	ddb-archive acknowledge notes
 	wait_for ddb status -q
+	run -0 ddb-archive status
+	refute_output --partial damaged
 	has_state DELETED
 	assert_equal "$(metric lost_backups) $(metric unacknowledged_losses)" '1 0'
 	wait_for has_event 'nothing is left to do about the losses of the archive'

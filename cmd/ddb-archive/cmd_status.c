@@ -20,6 +20,7 @@
 #include "run/control_plane.h"
 #include "run/cron.h"
 #include "timeline/timeline.h"
+#include "verify/alarms.h"
 #include "verify/verify.h"
 
 struct row {
@@ -116,6 +117,18 @@ static int show_rows(struct status *s, bool json)
 	}
 	report_sort(&report);
 	return report_end(&report);
+}
+
+/* The column `verified` has only the time of the last check, which a reader could take for a success. */
+static int mention_losses(struct archive *a)
+{
+	struct alarms sum;
+	int code = alarms_read(a, &sum);
+
+	if (code == 0 && sum.losses > 0)
+		log_warn("%s", sum.text);
+	free(sum.text);
+	return code;
 }
 
 /* They are no table, so they get a note instead of a row. */
@@ -249,6 +262,8 @@ int cmd_status(int argc, char **argv)
 		code = show_rows(&s, json);
 	if (code == 0 && !o.quiet)
 		code = mention_access(&s.a);
+	if (code == 0 && !o.quiet)
+		code = mention_losses(&s.a);
 	if (code == 0 && metrics != NULL)
 		code = write_metrics(&s, metrics);
 	if (code == 0)
