@@ -173,9 +173,11 @@ archive_rows() {
 }
 
 # archive_has STATE [COUNT]: so many of the archive's tables are followed, or dropped, or have intents.  The default is one or more.
+# It fails, also with a COUNT of 0, if the manifest cannot be read or has no tables.
 archive_has() {
-	local n
-	n=$(archive_rows --state table/ | grep -cw "$1") || :
+	local rows n
+	rows=$(archive_rows --state table/) || return
+	n=$(grep -cw "$1" <<<"$rows") || :
 	[ "$n" -eq "${2:-$n}" ] && [ "$n" -ge "${2:-1}" ]
 }
 
