@@ -158,6 +158,25 @@ write_until_rejected() { # PREFIX
 	refute status_says DELETING
 }
 
+# bats test_tags=long
+@test "deleting: a table with 64 partitions is deleted at the first attempt while the bucket is 50 ms away" {
+	local items
+	bucket_start
+	cluster_start --replicas 1
+	bucket_use
+	begin --warm-write 64000
+	assert_equal "$(ddb status --json | jq '.cluster.tables[] | select(.name == "tab").partitions | length')" 64
+	mapfile -t items < <(printf '{"id":"%s"}\n' {1..1000} | sort)
+	printf '%s\n' "${items[@]:0:500}" | ddb load tab
+	ddb-archive push tab
+	fake_is 'delay 50'
+	printf '%s\n' "${items[@]:500}" | ddb load tab
+	run -0 post_once DeleteTable '{"TableName":"tab"}' --fail-with-body # `ddb call` would retry
+	assert_equal "$(jq -r .TableDescription.TableStatus <<<"$output")" DELETING
+	wait_for is_gone
+	final_backup_has "${items[@]}"
+}
+
 @test "deleting: --abandon works although the repository cannot be opened" {
 	cluster_start --replicas 1
 	begin
