@@ -187,14 +187,16 @@ history_gap() {
 	agent=$(pgrep -f "ddb-archive agent --home $DDB_HOME ")
 	kill -STOP "$agent"
 	mapfile -t pids < <(pgrep -P "$agent" || :)
-	kill -STOP "$agent" "${pids[@]}"
+	# The jobs are killed rather than suspended.  One that resumed in the middle of a round would keep asking for the dropped table, and
+	# the agent of a released version, which cannot kill its jobs, would then miss the deadline of its shutdown.
+	[ "${#pids[@]}" -eq 0 ] || kill -KILL "${pids[@]}"
 	history_put torn lost
 	model_note gap torn "$(date +%s%6N)"
 	history_put torn a
 	ddb bench -t filler -n 20000 --load -d 0 >/dev/null
 	wait_for has_deleted_log
 	ddb drop filler --yes
-	kill -CONT "$agent" "${pids[@]}"
+	kill -CONT "$agent"
 	ddb-archive push
 	ddb down
 	rm -r "$bin"
