@@ -14,6 +14,20 @@ lacks_plain_log() { # NODE...
 	! has_plain_log "$@"
 }
 
+catalogue_leader() {
+	ddb status --json | jq -er '.cluster.catalogue.replicas[] | select(.role == "leader").node'
+}
+
+# The leader of the catalogue keeps its log for a member that lags, too.  So the test needs one node that leads both groups.
+# New tables get their leaders in turn.
+create_led_by() { # NODE
+	ddb create music --key id
+	ddb status --json | jq -e --arg node "$1" \
+		'.cluster.tables[] | select(.name == "music") | .partitions[0].replicas[] | select(.role == "leader").node == $node' && return
+	ddb drop music --yes
+	return 1
+}
+
 # bats test_tags=long
 @test "log: an idle node deletes its unencrypted segments, but a leader keeps them for a member that lags" {
 	local leader others stopped
@@ -21,9 +35,9 @@ lacks_plain_log() { # NODE...
 	daemon_options ddb-autoadmin --one-partition
 	cluster_start
 	ddb node balance off
-	ddb create music --key id
-	leader=$(ddb status --json |
-		jq -er '.cluster.tables[] | select(.name == "music") | .partitions[0].replicas[] | select(.role == "leader").node')
+	wait_for catalogue_leader
+	leader=$(catalogue_leader)
+	wait_for create_led_by "$leader"
 	mapfile -t others < <(printf '%s\n' a b c | grep -vx "$leader")
 	stopped=$(pid_of ddb-node "${others[0]}")
 	kill -STOP "$stopped"
