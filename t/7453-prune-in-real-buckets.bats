@@ -163,3 +163,18 @@ seaweedfs_is_full() { # true|false
 	assert_equal "$(bucket_repo list "$name")" "10 $name.bak"
 	assert_equal "$(round_of --offline)" 3
 }
+
+# SeaweedFS takes that long for the first write to a bucket.  The agent would give up after 3 s of silence.
+# bats test_tags=long
+@test "new bucket: it can become the archive although a request takes several seconds" {
+	local setting
+	bucket_start
+	cluster_start --replicas 1
+	bucket_set delay 8000
+	bucket_use 3>&- &
+	setting=$!
+	wait_for bucket_saw '^PUT .*/probe/'
+	bucket_set delay
+	wait "$setting"
+	grep -F "archive $BUCKET_URL " "$DDB_HOME/cluster"
+}

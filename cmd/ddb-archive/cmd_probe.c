@@ -10,6 +10,8 @@
 #include "timeline/timeline.h"
 
 #define RETRY_MS 2000 /* the user wants a quick answer */
+/* A server may need this long for the first write to a new bucket.  SeaweedFS first creates volumes for it. */
+#define FIRST_WRITE_MS 25000
 
 static enum repo_result probe_and_warn(const struct archive *a, enum repo_probe_depth depth)
 {
@@ -83,6 +85,7 @@ int cmd_probe(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	/* `ddb config set archive` tests a repository before there is a key. */
 	o.only_probes = o.repo != NULL && !keeps_alive && !writers && !for_agent;
+	o.silence_ms = o.only_probes ? FIRST_WRITE_MS : 0;
 	code = timeline_open(&a, &o);
 	if (code != 0) /* the agent has been told why through its pipe */
 		code = keeps_alive ? DDB_EXIT_UNAVAILABLE : for_agent ? DDB_EXIT_DONE : code;

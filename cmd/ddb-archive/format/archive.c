@@ -65,6 +65,7 @@ struct repo_options archive_repo_options(const struct archive *a, const struct a
 		.path_style = o->path_style || c->path_style,
 		.bytes_per_s = o->bytes_per_s,
 		.retry_ms = o->retry_ms,
+		.silence_ms = o->silence_ms,
 	};
 }
 

@@ -20,7 +20,7 @@ struct archive_options {
 	bool only_probes; /* it puts only fixed bytes, so it needs no key on a host that encrypts */
 	bool lacks_repo;  /* the command only asks the cluster, so `repo` stays NULL */
 	uint64_t bytes_per_s;
-	uint64_t retry_ms; /* 0: the repository's default */
+	uint64_t retry_ms, silence_ms; /* 0: the repository's default */
 };
 
 #define ARCHIVE_WHY_MAX 2048

@@ -72,6 +72,7 @@ struct repo_options {
 	const char *notes;      /* a directory in which the write lock remembers its test of the server; NULL: none */
 	uint64_t bytes_per_s;   /* 0: no limit */
 	uint64_t retry_ms;      /* how long to retry after the first failure; 0: 30 s */
+	uint64_t silence_ms;    /* how long a request may go without a byte; 0: about as long as retry_ms */
 	/*
 	 * Encrypt with the first key of this file, which is read again when it changes.  Nothing is encrypted if
 	 * key_file is NULL, or if key_optional is set and the file is missing.

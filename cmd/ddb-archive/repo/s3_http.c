@@ -37,7 +37,7 @@ struct shared {
 	struct provider *provider;
 	char *cacert;
 	struct bytes owner, encryption, kms_key; /* owned values of headers; empty: it is not sent */
-	uint64_t retry_ms, bytes_per_s;
+	uint64_t retry_ms, silence_ms, bytes_per_s;
 	_Atomic uint64_t free_us; /* when the rate limit allows the next bytes */
 };
 
@@ -113,6 +113,7 @@ struct s3_http *s3_http_new(struct repo *r, const struct repo_options *o, const 
 		.opt_in = "the archive line of the cluster file says: role",
 	});
 	h->shared->retry_ms = o->retry_ms != 0 ? o->retry_ms : RETRY_MS;
+	h->shared->silence_ms = o->silence_ms != 0 ? o->silence_ms : h->shared->retry_ms;
 	h->shared->bytes_per_s = o->bytes_per_s;
 	buf_init(&h->error, ERROR_BYTES_MAX);
 	r->server = bytes_fnv(bytes_fnv(BYTES_FNV, bytes_str(h->endpoint.server)), bytes_str(h->endpoint.root));
@@ -467,7 +468,7 @@ static enum repo_result classify(struct s3_http *h, CURLcode code, bool put)
 static void configure_curl(struct s3_http *h, const char *url, struct curl_slist *headers, bool put)
 {
 	const struct s3_http_request *r = h->request;
-	uint64_t silence_s = h->shared->retry_ms / 1000 + 1;
+	uint64_t silence_s = h->shared->silence_ms / 1000 + 1;
 	CURL *c = h->curl;
 
 	h->lib.reset(c);
