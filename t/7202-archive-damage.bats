@@ -3,6 +3,16 @@
 load bash/helpers
 shared_cluster
 
+# The agent checks the archive after its start and after each sign of damage, at moments that a test cannot know.  If it
+# found the damage first, the command under test would meet a backup that is marked as lost, or a repaired table.
+without_checks() { # COMMAND...
+	DDB_FAULT=verifier.check:EIO "$@"
+}
+
+setup_file() {
+	without_checks cluster_start
+}
+
 # Sets TABLE, and DIR to its directory in the archive.  Its item 1 has v = 0 in a snapshot, and ARN is a backup of that.
 backed_up() { # TABLE
 	TABLE=$1
@@ -76,7 +86,7 @@ unreadable() { # FILE
 }
 
 @test "damage: in format 1, a definition is written again" {
-	own_cluster --format-level 10
+	without_checks own_cluster --format-level 10
 	backed_up idle
 	damage "$DIR"/def/*
 	restores "$(ddb backup idle)" 0
@@ -84,6 +94,19 @@ unreadable() { # FILE
 	run -0 gaps
 	assert_output ''
 	ddb-archive verify idle
+}
+
+@test "damage: in format 1, mend writes a definition again, although the table's name is lost with it" {
+	without_checks own_cluster --format-level 10
+	backed_up nameless
+	damage "$DIR"/def/*
+	run -1 ddb-archive verify
+	assert_equal "$(state "$ARN")" DELETED
+	ddb-archive mend
+	assert_equal "$(state "$ARN")" AVAILABLE
+	restores "$ARN" 0
+	assert_no_output gaps
+	ddb-archive verify
 }
 
 @test "damage: a restore that fails tells why, and its backup is not AVAILABLE until the object is back" {
@@ -160,7 +183,7 @@ unreadable() { # FILE
 
 # bats test_tags=long
 @test "damage: in format 1, a snapshot with a missing part or a damaged end is replaced, and backups that need it are DELETED" {
-	own_cluster --format-level 10
+	without_checks own_cluster --format-level 10
 	backed_up part
 	write 1
 	rm "$DIR"/g/*/snap/*/00000000*
@@ -211,7 +234,7 @@ unreadable() { # FILE
 
 no_single_read_costs() { # [OPTION...]
 	local begins objects n
-	own_cluster "$@"                                 # the definitions of other tables would be read first
+	without_checks own_cluster "$@"                  # the definitions of other tables would be read first
 	backed_up passing
 	write 1
 	begins=$(window_begins)
@@ -252,7 +275,7 @@ no_single_read_costs() { # [OPTION...]
 
 # bats test_tags=long
 @test "damage: in format 1, a definition that stays unreadable fails a new backup" {
-	own_cluster --format-level 10
+	without_checks own_cluster --format-level 10
 	backed_up undefined
 	unreadable "$(find "$DIR/def" -type f | sort | tail -n 1)"
 	run -1 ddb backup undefined
@@ -262,7 +285,7 @@ no_single_read_costs() { # [OPTION...]
 
 # bats test_tags=long
 @test "damage: an encrypted archive is mended, too" {
-	own_cluster
+	without_checks own_cluster
 	ddb-archive key --quiet
 	backed_up sealed
 	write 1

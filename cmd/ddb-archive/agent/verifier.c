@@ -13,6 +13,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/fault.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "calls/trouble.h"
@@ -82,7 +83,7 @@ static void start_check(struct verifier *v, uint64_t now)
 	char *interval = mem_fmt("%" PRIu64 "ms", setting_us(v, SETTING_MEND_EVERY) / MS);
 	char *scrub = mem_fmt("%" PRIu64 "ms", setting_us(v, SETTING_SCRUB) / MS);
 
-	if (!v->now.is_empty)
+	if (!v->now.is_empty && fault_hit("verifier.check") == 0)
 		job_start(v->o.jobs, (const char *const[]){ "mend", "--for-agent", interval, "--scrub", scrub, NULL });
 	v->last = v->wanted = now;
 	v->pause = MIN(2 * v->pause, setting_us(v, SETTING_MEND_EVERY));

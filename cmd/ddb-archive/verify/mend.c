@@ -1,10 +1,12 @@
 #include "verify/mend.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/fault.h"
+#include "base/mem.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "format/backup.h"
@@ -42,6 +44,24 @@ static int take_snapshots(struct archive *a, const struct inventory *i)
 	return code;
 }
 
+static int take_name(void *arg, const char *name, uint64_t id)
+{
+	struct inventory *i = arg;
+
+	if (id == i->table) {
+		free(i->name);
+		i->name = mem_str(name);
+	}
+	return 0;
+}
+
+/* In format 1 a table's definitions may be lost, and its name with them.  The cluster knows that of a live table. */
+static int find_lost_name(struct archive *a, struct inventory *i)
+{
+	return i->head.n == 0 && awaits_snapshot(&i->coverage) ? control_plane_each(a, CONTROL_PLANE_ALL, take_name, i)
+	                                                       : 0;
+}
+
 /* The caller holds push_lock.  The table is read only now, because the previous holder may have repaired it. */
 static int mend_locked(struct archive *a, uint64_t table)
 {
@@ -49,6 +69,8 @@ static int mend_locked(struct archive *a, uint64_t table)
 	struct inventory i;
 	int code = inventory_open(a, table, &i);
 
+	if (code == 0)
+		code = find_lost_name(a, &i);
 	if (code == 0 && awaits_snapshot(&i.coverage))
 		there = control_plane_table(a, i.name, table);
 	if (there == CONTROL_PLANE_UNKNOWN)
@@ -68,13 +90,16 @@ struct mending {
 static int mend_one(void *arg, struct inventory *i)
 {
 	struct mending *m = arg;
-	int lock, code;
+	int code;
 
 	if (!awaits_snapshot(&i->coverage))
 		return 0;
-	lock = push_lock(m->a, i->name);
-	code = mend_locked(m->a, i->table);
-	push_unlock(lock);
+	if ((code = find_lost_name(m->a, i)) == 0) {
+		int lock = push_lock(m->a, i->name);
+
+		code = mend_locked(m->a, i->table);
+		push_unlock(lock);
+	}
 	m->code = m->code != 0 ? m->code : code;
 	return 0;
 }
