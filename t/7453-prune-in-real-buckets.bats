@@ -164,7 +164,7 @@ seaweedfs_is_full() { # true|false
 	assert_equal "$(round_of --offline)" 3
 }
 
-# SeaweedFS takes that long for the first write to a bucket.  The agent would give up after 3 s of silence.
+# SeaweedFS needs several seconds for the first write to a bucket.  The agent would give up after 3 s of silence.
 # bats test_tags=long
 @test "new bucket: it can become the archive although a request takes several seconds" {
 	local setting

@@ -26,7 +26,7 @@ struct folder_info {
 	uint64_t newest; /* the serial number of the newest commit; above head.serial if that one is not in use */
 	uint64_t key_id; /* of the key that encrypts the manifest */
 	bool is_legacy;  /* the folder has format 1, or is empty; of the head only the heartbeat is set */
-	bool lacks_key;  /* of the newest commit, so the last plain one is in use */
+	bool lacks_key;  /* the newest commit's key is missing, so head is the last commit without encryption */
 };
 
 int folder_info(struct archive *a, struct folder_info *out); /* within an edit, of the manifest that it changes */

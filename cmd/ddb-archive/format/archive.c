@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/condvar.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/log_queue.h"
 #include "base/mem.h"
@@ -508,7 +509,5 @@ bool archive_match(const char *name, const char *pattern, uint64_t *numbers)
 
 bool archive_number(const char *name, uint64_t *out)
 {
-	const char *last = strrchr(name, '/');
-
-	return archive_match(last != NULL ? last + 1 : name, "#", out);
+	return archive_match(file_name_of(name), "#", out);
 }

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cli/report.h"
@@ -255,7 +256,7 @@ static int find_backup(struct archive *a, const char **id)
 {
 	const char *arn = *id;
 
-	*id = strrchr(arn, '/') != NULL ? strrchr(arn, '/') + 1 : arn;
+	*id = file_name_of(arn);
 	if (job_state_is_id(*id) && job_state_exists(a, BACKUP_KIND, *id))
 		return 0;
 	return archive_error(a, DDB_EXIT_NEGATIVE, "this cluster has made no backup %s; see `ddb backup --list`", arn);

@@ -37,7 +37,7 @@ int push_commit_part_first(const struct push_part *o);
 /* Has the table no floor yet, or an open gap?  Then the next time that is entered begins a period. */
 bool push_commit_begins_period(const struct coverage *row);
 uint64_t push_commit_losses(const struct coverage *row); /* as in struct push */
-/* The table's restorable time after p's commit, given that before it. */
+/* The table's restorable time after p's commit.  time is the restorable time before the commit. */
 uint64_t push_commit_time(const struct push *p, uint64_t time);
 
 #endif
