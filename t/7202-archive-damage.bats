@@ -183,7 +183,7 @@ unreadable() { # FILE
 
 # bats test_tags=long
 @test "damage: in format 1, a snapshot with a missing part or a damaged end is replaced, and backups that need it are DELETED" {
-	without_checks own_cluster --format-level 10
+	own_cluster --format-level 10
 	backed_up part
 	write 1
 	rm "$DIR"/g/*/snap/*/00000000*
