@@ -138,7 +138,8 @@ cflags    = -std=c23 -D_GNU_SOURCE -DDDB_VERSION='"$(release).0"' $(warnings) -f
             -fstack-protector-strong $(san) -I. -Icommon $(llhttp_include) $(CPPFLAGS) $(CFLAGS)
 # stack-size gives the threads of musl the stacks that those of glibc have.
 # mold 1.10 sometimes lets the RELRO segment reach into unmapped memory, and such a program does not start.
-ldflags   = -Wl,--as-needed,-z,now $(if $(ld),-z norelro,-z relro -z stack-size=8388608) $(LDFLAGS)
+# Debuggers find the packaged symbols by the build id, and not every compiler adds one by default.
+ldflags   = -Wl,--as-needed,-z,now $(if $(ld),-z norelro,-z relro -z stack-size=8388608 -Xlinker --build-id) $(LDFLAGS)
 libs     := -luv -lsqlite3 -lz -lzstd -ldeflate -lssl -lcrypto -lexpat -lyaml \
             -lsmartcols $(if $(LLHTTP),,-lllhttp) $(LDLIBS) -ldl -lpthread -lm
 
