@@ -19,7 +19,7 @@ is_available_at() { # HOST
 }
 
 @test "hosts: another host lists a pending backup, keeps its dropped table, and finishes the backup when its host is gone" {
-	local lock
+	local lock on_a on_b on_c
 	temp_dir
 	choose_net
 	enrol a init >"$TEMP/token"
@@ -29,13 +29,18 @@ is_available_at() { # HOST
 	at a create tab --key id
 	at a put tab '{"id":"1"}'
 	wait_for at a node safe c
-	exec {lock}>"$TEMP/c/run/push-tab.lock" # as if another process took the first snapshot
-	flock "$lock"
+	# As if another process took the first snapshot.  An agent that has just started resumes the pending backups of all
+	# hosts, so a and b are held up, too.
+	exec {on_a}>"$TEMP/a/run/push-tab.lock" {on_b}>"$TEMP/b/run/push-tab.lock" {on_c}>"$TEMP/c/run/push-tab.lock"
+	for lock in "$on_a" "$on_b" "$on_c"; do
+		flock "$lock"
+	done
 	at c backup tab --no-wait
 	assert_equal "$(status_at a)" CREATING
 	at a call DeleteTable '{"TableName":"tab"}'
 	assert_equal "$(at b desc tab --json | jq -r .TableStatus)" DELETING
 	at c down
+	exec {on_a}>&- {on_b}>&-
 	wait_for -t 120 is_available_at b
 	wait_for refute at a desc tab
 	at b restore tab --as copy
