@@ -83,7 +83,7 @@ main_job() { # DIR
 
 @test "packages: a debugger can find the symbols of a program by its build id" {
 	local id
-	id=$(readelf -n "$DDB_ROOT/bin/ddb-node" | sed -n 's/.*Build ID: //p')
+	id=$(readelf -n "$PLAIN_BIN/ddb-node" | sed -n 's/.*Build ID: //p')
 	run -0 dpkg-deb -c "$TEMP"/deb/*-dbgsym_*.deb
 	assert_output --partial "/usr/lib/debug/.build-id/${id:0:2}/${id:2}.debug"
 }
