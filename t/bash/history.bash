@@ -297,7 +297,10 @@ check_point() { # FILE KIND TABLE WHAT
 	deleted) refute grep -F "$4" "$TEMP/backups" ;;
 	export) is_exported "$4" "$(wc -l <"$1")" ;;
 	time) prints_model_items "$1" "$3" --to-time "$4" ;;
-	gap | pruned) run -8 ddb-archive restore --print "$3" --to-time "$4" ;;
+	gap | pruned)
+		ddb-archive list --json "$3" || : # after a failure, this shows how far the table was pruned
+		run -8 ddb-archive restore --print "$3" --to-time "$4"
+		;;
 	*) fail "unknown point: $*" ;;
 	esac
 }
