@@ -109,6 +109,23 @@ unreadable() { # FILE
 	ddb-archive verify
 }
 
+@test "damage: in format 1, prune keeps the newest state of a table whose name is lost, until the table is dropped" {
+	local parts
+	without_checks own_cluster --format-level 10
+	ddb create nameless --key id
+	ddb put nameless '{"id":"1","v":0}'
+	ddb-archive push nameless
+	DIR=$(echo "$DDB_HOME"/archive/*/t/*)
+	parts=$(find "$DIR" -type f -path '*/snap/*' | sort | grep .)
+	damage "$DIR"/def/*
+	ddb-archive prune --keep-within 1ms
+	assert_equal "$(find "$DIR" -type f -path '*/snap/*' | sort)" "$parts"
+	ddb drop nameless --yes
+	wait_for refute ddb desc nameless
+	ddb-archive prune --keep-within 1ms
+	assert_no_output find "$DDB_HOME/archive" -type f -path '*/t/*/snap/*'
+}
+
 @test "damage: a restore that fails tells why, and its backup is not AVAILABLE until the object is back" {
 	local part
 	backed_up rotten

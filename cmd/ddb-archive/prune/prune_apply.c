@@ -92,7 +92,7 @@ static uint64_t limit_of(const struct prune *p, const struct inventory *i)
  * Format 1 does not record a drop, so the catalogue is asked.  A predecessor's table that was not dropped, and that no
  * cluster has recovered, may be the only copy.  Its last state stays.
  */
-static bool has_expired(const struct prune *p, struct archive *a, const struct inventory *i, uint64_t limit)
+static bool has_expired(const struct prune *p, struct archive *a, struct inventory *i, uint64_t limit)
 {
 	const struct coverage *c = &i->coverage;
 
@@ -101,7 +101,7 @@ static bool has_expired(const struct prune *p, struct archive *a, const struct i
 	if ((c->time > 0 ? c->time : inventory_created(i)) >= limit)
 		return false;
 	if (!predecessor_is_view(a))
-		return control_plane_table(a, i->name, i->table) == CONTROL_PLANE_GONE;
+		return control_plane_archived(a, i) == CONTROL_PLANE_GONE;
 	for (size_t k = 0; k < p->origins; k++)
 		if (p->origin[k].from == i->table && strcmp(p->origin[k].id, a->id) == 0)
 			return true;

@@ -71,3 +71,32 @@ enum control_plane_presence control_plane_table(struct archive *a, const char *n
 
 	return id != 0 && found != id ? CONTROL_PLANE_GONE : there;
 }
+
+struct id_search {
+	uint64_t id;
+	char *name; /* NULL until the table is found */
+};
+
+static int match_id(void *arg, const char *name, uint64_t id)
+{
+	struct id_search *s = arg;
+
+	if (id == s->id && s->name == NULL)
+		s->name = mem_str(name);
+	return 0;
+}
+
+enum control_plane_presence control_plane_archived(struct archive *a, struct inventory *i)
+{
+	struct id_search s = { .id = i->table };
+
+	if (i->head.n > 0)
+		return control_plane_table(a, i->name, i->table);
+	if (!control_plane_is_up(a) || control_plane_each(a, CONTROL_PLANE_ALL, match_id, &s) != 0)
+		return CONTROL_PLANE_UNKNOWN;
+	if (s.name == NULL)
+		return CONTROL_PLANE_GONE;
+	free(i->name);
+	i->name = s.name;
+	return CONTROL_PLANE_PRESENT;
+}

@@ -3,6 +3,7 @@
 #define ARCHIVE_RUN_CONTROL_PLANE_H
 
 #include "format/archive.h"
+#include "format/inventory.h"
 
 /* Does any autoadmin answer?  Waits up to a second for each. */
 bool control_plane_is_up(struct archive *a);
@@ -29,5 +30,10 @@ enum control_plane_presence { CONTROL_PLANE_UNKNOWN, CONTROL_PLANE_PRESENT, CONT
 enum control_plane_presence control_plane_find(struct archive *a, const char *name, uint64_t *id);
 /* Does the table with this name and id exist?  If id is 0, any table of that name counts. */
 enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id);
+/*
+ * Does this table of the archive still exist?  In format 1 a table's name is lost when none of its definitions can be
+ * read.  Such a table is looked up by its id, and if it exists, this restores i->name.
+ */
+enum control_plane_presence control_plane_archived(struct archive *a, struct inventory *i);
 
 #endif

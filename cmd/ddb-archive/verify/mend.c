@@ -1,12 +1,8 @@
 #include "verify/mend.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/fault.h"
-#include "base/mem.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
 #include "format/backup.h"
@@ -44,39 +40,29 @@ static int take_snapshots(struct archive *a, const struct inventory *i)
 	return code;
 }
 
-static int take_name(void *arg, const char *name, uint64_t id)
+/* New snapshots can repair only a table that still exists. */
+static int check_repairable(struct archive *a, struct inventory *i, bool *is_repairable)
 {
-	struct inventory *i = arg;
+	enum control_plane_presence there = awaits_snapshot(&i->coverage) ? control_plane_archived(a, i)
+	                                                                  : CONTROL_PLANE_GONE;
 
-	if (id == i->table) {
-		free(i->name);
-		i->name = mem_str(name);
-	}
+	*is_repairable = there == CONTROL_PLANE_PRESENT;
+	if (there == CONTROL_PLANE_UNKNOWN)
+		return archive_error(a, DDB_EXIT_UNAVAILABLE,
+		                     "table %s: a new snapshot needs the cluster, which does not respond", i->name);
 	return 0;
-}
-
-/* In format 1 a table's definitions may be lost, and its name with them.  The cluster knows that of a live table. */
-static int find_lost_name(struct archive *a, struct inventory *i)
-{
-	return i->head.n == 0 && awaits_snapshot(&i->coverage) ? control_plane_each(a, CONTROL_PLANE_ALL, take_name, i)
-	                                                       : 0;
 }
 
 /* The caller holds push_lock.  The table is read only now, because the previous holder may have repaired it. */
 static int mend_locked(struct archive *a, uint64_t table)
 {
-	enum control_plane_presence there = CONTROL_PLANE_GONE;
+	bool is_repairable = false;
 	struct inventory i;
 	int code = inventory_open(a, table, &i);
 
 	if (code == 0)
-		code = find_lost_name(a, &i);
-	if (code == 0 && awaits_snapshot(&i.coverage))
-		there = control_plane_table(a, i.name, table);
-	if (there == CONTROL_PLANE_UNKNOWN)
-		code = archive_error(a, DDB_EXIT_UNAVAILABLE,
-		                     "table %s: a new snapshot needs the cluster, which does not respond", i.name);
-	else if (there == CONTROL_PLANE_PRESENT && (code = take_snapshots(a, &i)) == 0)
+		code = check_repairable(a, &i, &is_repairable);
+	if (is_repairable && (code = take_snapshots(a, &i)) == 0)
 		code = verify_folder(a, &(struct verify){ .table = table, .is_silent = true });
 	inventory_fini(&i);
 	return code;
@@ -90,11 +76,10 @@ struct mending {
 static int mend_one(void *arg, struct inventory *i)
 {
 	struct mending *m = arg;
-	int code;
+	bool is_repairable;
+	int code = check_repairable(m->a, i, &is_repairable);
 
-	if (!awaits_snapshot(&i->coverage))
-		return 0;
-	if ((code = find_lost_name(m->a, i)) == 0) {
+	if (is_repairable) {
 		int lock = push_lock(m->a, i->name);
 
 		code = mend_locked(m->a, i->table);
