@@ -164,7 +164,8 @@ seaweedfs_is_full() { # true|false
 	assert_equal "$(round_of --offline)" 3
 }
 
-# SeaweedFS needs several seconds for the first write to a bucket.  The agent would give up after 3 s of silence.
+# SeaweedFS needs several seconds for the first write to a bucket.  So the probe of `ddb config set archive` must wait
+# longer than the health probes of the agent, which give up after 3 s of silence.
 # bats test_tags=long
 @test "new bucket: it can become the archive although a request takes several seconds" {
 	local setting
