@@ -182,7 +182,6 @@ history_gap() {
 	cp "$plain"/ddb* "$bin"
 	printf '#!/bin/sh\nexec "%s/ddb-node" "$@" --collect 1M --watermark 2M --segment 8M --keep-unarchived 1M\n' "$plain" >"$bin/ddb-node"
 	PATH=$bin:$PATH history_start
-	ddb create filler --key pk
 	ddb-archive push
 	agent=$(pgrep -f "ddb-archive agent --home $DDB_HOME ")
 	kill -STOP "$agent"
@@ -190,6 +189,9 @@ history_gap() {
 	# The jobs are killed rather than suspended.  One that resumed in the middle of a round would keep asking for the dropped table, and
 	# the agent of a released version, which cannot kill its jobs, would then miss the deadline of its shutdown.
 	[ "${#pids[@]}" -eq 0 ] || kill -KILL "${pids[@]}"
+	# The archive must not learn of this table.  A job that was killed after it had stored the definition would leave a table
+	# without a snapshot, which `recover` rightly reports, because format 1 does not record that it was dropped.
+	ddb create filler --key pk
 	history_put torn lost
 	model_note gap torn "$(date +%s%6N)"
 	history_put torn a
