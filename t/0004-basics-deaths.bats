@@ -85,6 +85,12 @@ judge() { # RECORD...
 	assert_output --partial 'unplanned death: router SIGKILL'
 }
 
+@test "a pattern with a pid permits the death of only that process" {
+	run -1 judge 'begin 7@2 6@2 100 ddb-archive agent --ready-fd 3' 'begin 71@2 6@2 100 ddb-archive agent --ready-fd 3' \
+		'expect archive exit 3 of pid 7' 'end 7@2 exit 3' 'end 71@2 exit 3'
+	assert_output 'unplanned death: archive exit 3 (pid 71, ddb-archive agent --ready-fd 3)'
+}
+
 @test "deaths are found in the logs of a supervisor and of systemd" {
 	TEST_DEATHS=$BATS_TEST_TMPDIR deaths_in_log <<-'END'
 		node-a (pid 7) was killed by signal 11

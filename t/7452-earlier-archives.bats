@@ -14,6 +14,7 @@ teardown() {
 	local rc=0
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
 	[ -z "${WRITER:-}" ] || kill "$WRITER" 2>/dev/null || :
+	[ -z "${TEMP:-}" ] || excuse_released_agents
 	homes_down
 	cluster_stop || rc=1
 	bucket_stop
@@ -23,7 +24,7 @@ teardown() {
 
 # All commands and daemons are those of this directory from now on.
 switch_to() { # DIR
-	ddb down
+	history_stop
 	PATH=$1:$PATH
 	history_start
 }
@@ -75,11 +76,11 @@ has_merged() { # SEGMENTS-BEFORE
 # A new cluster of today's programs takes the place of the running one.
 recover_elsewhere() {
 	ddb-archive push bank audit notes short torn
-	ddb down
+	history_stop
 	mv "$DDB_HOME" "$TEMP/lost"
 	PATH=$DDB_TEST_BIN:$PATH
 	history_start
-	ddb down
+	history_stop
 	echo "archive ${ARCHIVE[*]}" >>"$DDB_HOME/cluster"
 	cp -p "$TEMP/lost/archive.key" "$DDB_HOME"
 	history_start
@@ -201,6 +202,7 @@ write_through_all() {
 
 restart_host() { # HOST DIR
 	wait_for ddb node safe "$1"
+	excuse_released_agents
 	at "$1" down
 	with "$2" at "$1" up -d --port 0 >/dev/null
 	wait_for ddb status

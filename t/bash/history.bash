@@ -177,7 +177,7 @@ history_gap() {
 	history_time torn
 	history_put torn m
 	ddb-archive push
-	ddb down
+	history_stop
 	mkdir "$bin"
 	cp "$plain"/ddb* "$bin"
 	printf '#!/bin/sh\nexec "%s/ddb-node" "$@" --collect 1M --watermark 2M --segment 8M --keep-unarchived 1M\n' "$plain" >"$bin/ddb-node"
@@ -186,8 +186,7 @@ history_gap() {
 	agent=$(pgrep -f "ddb-archive agent --home $DDB_HOME ")
 	kill -STOP "$agent"
 	mapfile -t pids < <(pgrep -P "$agent" || :)
-	# The jobs are killed rather than suspended.  One that resumed in the middle of a round would keep asking for the dropped table, and
-	# the agent of a released version, which cannot kill its jobs, would then miss the deadline of its shutdown.
+	# The jobs are killed rather than suspended, so that none resumes a round that began before the gap.
 	[ "${#pids[@]}" -eq 0 ] || kill -KILL "${pids[@]}"
 	# The archive must not learn of this table.  A job that was killed after it had stored the definition would leave a table
 	# without a snapshot, which `recover` rightly reports, because format 1 does not record that it was dropped.
@@ -200,7 +199,7 @@ history_gap() {
 	ddb drop filler --yes
 	kill -CONT "$agent"
 	ddb-archive push
-	ddb down
+	history_stop
 	rm -r "$bin"
 	history_start
 	history_put torn z
@@ -212,10 +211,15 @@ history_start() {
 	ddb up -d --port 0 --no-throttle >/dev/null 3>&-
 }
 
+history_stop() {
+	excuse_released_agents
+	ddb down
+}
+
 # A new cluster in DDB_HOME, with the archive that the array ARCHIVE describes.  The first releases have no `ddb config`.
 history_new_cluster() {
 	history_start
-	ddb down
+	history_stop
 	echo "archive ${ARCHIVE[*]}" >>"$DDB_HOME/cluster"
 	history_start
 	wait_for ddb upgrade finish
@@ -245,7 +249,7 @@ history_write() {
 	history_put bank m
 	ddb-archive push
 	if has_feature predecessors; then
-		ddb down
+		history_stop
 		mv "$DDB_HOME" "$TEMP/predecessor"
 		history_new_cluster
 		ddb-archive recover

@@ -33,6 +33,15 @@ with() { # DIR COMMAND...
 	PATH=$1:$PATH "${@:2}"
 }
 
+# Call this before a shutdown.  The agent of a released version waits for its jobs without a limit, so it exits with 3 if one of them is
+# slow.  Today's agent kills such a job, and is not excused.
+excuse_released_agents() {
+	local pid
+	for pid in $(pgrep -f "ddb-archive agent --home $TEMP/"); do
+		cmp -s "/proc/$pid/exe" "$DDB_TEST_BIN/ddb-archive" || [ $? -ne 1 ] || expect_death "archive exit 3 of pid $pid"
+	done
+}
+
 install_all() { # DIR
 	temp_dir
 	mkdir "$TEMP/bin"

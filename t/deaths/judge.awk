@@ -228,12 +228,18 @@ function find_vanished(    p, gone) {
 		}
 }
 
+function is_expected(text) {
+	return patterns != "" && text ~ "^(" substr(patterns, 2) ")$"
+}
+
 # A daemon leaves by itself when its supervisor has died, which is not a second death.
-function judge(i) {
+function judge(i,    pid) {
 	if (death_line[i] in judged || explained_by[death_line[i]] in has_died)
 		return
 	print "judged", death_line[i] >>journal
-	if (patterns != "" && death[i] ~ "^(" substr(patterns, 2) ")$")
+	pid = death_details[i]
+	sub(/,.*/, "", pid)
+	if (is_expected(death[i]) || is_expected(death[i] " of " pid))
 		return
 	print "unplanned death: " death[i] " (" death_details[i] ")"
 	unplanned++
