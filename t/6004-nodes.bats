@@ -82,6 +82,21 @@ ended() { # NODE
 	no_request_failed
 }
 
+@test "nodes: one that has not reported to a new autoadmin does not look empty" {
+	local node
+	expect_faults
+	cluster_start
+	ddb create music --key id
+	wait_for whole
+	node=$(pid_of ddb-node c)
+	kill -STOP "$node"
+	kill -9 "$(pid_of ddb-autoadmin)"
+	wait_for nodes 'map(.replicas) | .[0] > 0 and .[1] > 0 and .[2] == null'
+	ddb node | grep -E '^c +zone-c +(up|down) +active +- '
+	kill -CONT "$node"
+	wait_for nodes 'map(.replicas) | .[0] > 0 and .[2] == .[0]'
+}
+
 # bats test_tags=long
 @test "nodes: what cannot be is refused, and changes nothing" {
 	expect_faults

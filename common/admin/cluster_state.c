@@ -22,6 +22,7 @@ static void add_node(struct json_read *r, void *arg)
 		{ "wanted", .text = &n.wanted },     { "up", .flag = &n.up },
 		{ "groups", .number = &n.replicas }, { "leading", .number = &n.leaders },
 		{ "to_move", .number = &n.to_move }, { "level", .number = &n.level },
+		{ "unreported", .flag = &n.is_unreported },
 	};
 	/* clang-format on */
 

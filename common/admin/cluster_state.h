@@ -16,8 +16,9 @@ struct cluster_state_node {
 	char *wanted; /* what the operator has asked for: "active", "draining" */
 	bool up;
 	uint64_t replicas, leaders;
-	uint64_t to_move; /* replicas that must still leave the node */
-	uint64_t level;   /* the highest format level that it supports; 0: unknown */
+	uint64_t to_move;   /* replicas that must still leave the node */
+	bool is_unreported; /* autoadmin has had no report from it, so `replicas` is unknown */
+	uint64_t level;     /* the highest format level that it supports; 0: unknown */
 };
 
 struct cluster_state_replica {

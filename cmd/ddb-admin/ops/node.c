@@ -210,7 +210,8 @@ static int list(void *job)
 
 		REPORT_ROW(&r, { "name", .text = n->name, .title = "NODE" }, { "zone", .text = n->zone },
 		           { "up", REPORT_BOOL, .number = n->up, .title = "STATE", .shown = n->up ? "up" : "down" },
-		           { "wanted", .text = n->wanted }, { "replicas", REPORT_NUMBER, .number = n->replicas },
+		           { "wanted", .text = n->wanted },
+		           { "replicas", REPORT_NUMBER, .number = n->replicas, .none = n->is_unreported },
 		           { "leads", REPORT_NUMBER, .number = n->leaders },
 		           { "to_move", REPORT_NUMBER, .number = n->to_move },
 		           { "host", .text = host != NULL ? host->name : NULL, .hidden = true,
