@@ -43,6 +43,12 @@ is_member() { # NODE
 	replicas "any(.node == \"$1\" and .voting != false and .up)"
 }
 
+# The members' reports arrive one by one.  So just after a change of members, those with an older report seem to lack entries.
+save_settled_members() { # FILE
+	# shellcheck disable=SC2016 # a variable of jq
+	replicas 'map(select(.voting != false)) | (map(.config_slot) | max) as $slot | if all(.applied >= $slot) then . else false end' >"$1"
+}
+
 has_nodes_down() { # NUMBER
 	ddb node list --json | jq -se "map(select(.up | not)) | length == $1"
 }
@@ -71,7 +77,8 @@ prints_lines() { # NUMBER COMMAND...
 	for zone in a b c; do
 		is_member "$zone" || pause "${zone}2"
 	done
-	replicas 'any(.voting != false and .lacks == null)'
+	wait_for save_settled_members "$TEMP/members"
+	jq -e 'any(.lacks == null)' "$TEMP/members"
 	restart
 	wait_for prints_lines 1500 ddb tail notes --from start --once
 	wait_for -t 120 replicas 'map(.node) == ["a", "b", "c"]'
