@@ -82,6 +82,36 @@ fails_with() { # HOST PATTERN
 	wait_for at b status
 }
 
+# A later commit has a lower name.
+has_later_commit() { # DIRECTORY OTHER
+	local commits=("$1"/*/commit/*) others=("$2"/*/commit/*)
+	[[ ${commits[0]##*/} < ${others[0]##*/} ]]
+}
+
+# bats test_tags=long
+@test "a host notices that its archive was replaced by a longer one that began at the same time" {
+	mkdir repo own
+	unshare -m mount --bind own repo 2>/dev/null || skip 'mount namespaces are for root'
+	# With this delay, all hosts draw their first heartbeat before any of them has stored one.
+	local fault=heartbeat.drawn:delay=3s:1 host
+	for host in a b; do
+		at "$host" down
+		DDB_FAULT=$fault at "$host" up -d --port 0
+	done
+	at c down
+	DDB_FAULT=$fault DDB_HOME=$TEMP/c unshare -m sh -c 'mount --bind own repo && ddb up -d --port 0' 3>&-
+	wait_for at c status
+	run -3 at a config set archive "dir:$TEMP/repo"
+	wait_for fails_with b 'see different directories'
+	# The loss of the first commit is ignored, because it has no contents.  This is the third.
+	wait_for compgen -G 'own/*/commit/fffffffffffffffc'
+
+	at c down
+	wait_for has_later_commit repo own
+	at c up -d --port 0
+	wait_for fails_with b 'the archive has vanished or was replaced'
+}
+
 # bats test_tags=long
 @test "the keys of an encrypted archive go to all hosts, no host loses one, and a difference fails the status" {
 	local host first

@@ -101,6 +101,21 @@ static void put_first(struct claim *c, size_t replaced, const struct claim_serie
 	c->series[0] = *s;
 }
 
+/* The series that was used least recently among those that have only their first heartbeat; c->n if there is none. */
+static size_t oldest_unused(const struct claim *c)
+{
+	for (size_t i = c->n; i-- > 0;)
+		if (c->series[i].last.serial == 1)
+			return i;
+	return c->n;
+}
+
+/*
+ * Two hosts that see different directories may begin at the same time.  Each needs a series of its own, or a host would
+ * not notice later that its directory was replaced by the other.  So an unused series is taken again only when the claim
+ * is full, as it becomes after many attempts on a repository that cannot be written.  Its heartbeat stays the same,
+ * because it may have been stored after all.
+ */
 uint64_t claim_begin(struct claim *c, const struct claim_now *now, bool is_empty)
 {
 	struct claim_series s = { .last = { now->random, 1, now->random, now->interval_ms, "" },
@@ -108,15 +123,12 @@ uint64_t claim_begin(struct claim *c, const struct claim_now *now, bool is_empty
 		                  .epoch = now->epoch,
 		                  .first = 1,
 		                  .erase_ms = is_empty ? 0 : CLAIM_NOT_YET };
-	size_t i = 0;
+	size_t i = oldest_unused(c);
 
-	/* Attempts on a repository that cannot be written must not displace the other series. */
-	while (i < c->n && c->series[i].last.serial > 1)
-		i++;
-	if (i < c->n)
+	if (c->n < CLAIM_SERIES_MAX)
+		i = c->n++;
+	else if (i < c->n)
 		s.last = c->series[i].last;
-	else if (c->n < CLAIM_SERIES_MAX)
-		c->n++;
 	else
 		i--;
 	put_first(c, i, &s);

@@ -209,6 +209,37 @@ TEST(a_start_delays_erasure_and_hides_who_the_original_is)
 	bench_close();
 }
 
+static struct heartbeat begin_series(struct claim *c, uint64_t random)
+{
+	return claim_find(c, claim_begin(c, &(struct claim_now){ .epoch = 1, .random = random }, true))->last;
+}
+
+TEST(repositories_that_begin_at_the_same_time_get_different_series)
+{
+	struct claim c = { .n = 0 };
+
+	for (uint64_t random = 1; random < 3 * CLAIM_SERIES_MAX; random += 2) {
+		const struct heartbeat one = begin_series(&c, random), other = begin_series(&c, random + 1);
+
+		CHECK(one.series != other.series);
+		CHECK(claim_owns(&c, &one) && claim_owns(&c, &other));
+	}
+}
+
+TEST(attempts_on_an_unwritable_repository_displace_no_series)
+{
+	struct claim c = { .n = 0 };
+	struct heartbeat in_use = begin_series(&c, 1);
+	const struct heartbeat just_begun = begin_series(&c, 2);
+
+	claim_advance(&c, in_use.series, &(struct claim_now){ .epoch = 1, .random = 3 });
+	in_use = c.series[0].last;
+	for (uint64_t random = 4; random < 3 * CLAIM_SERIES_MAX; random++)
+		begin_series(&c, random);
+	CHECK_INT(in_use.serial, 2);
+	CHECK(claim_owns(&c, &in_use) && claim_owns(&c, &just_begun));
+}
+
 /* A successor at level 11 converts a folder of format 1 when it takes that over. */
 TEST(a_predecessor_is_only_read_until_it_is_taken_over)
 {
@@ -278,4 +309,6 @@ CHECK_MAIN(X(only_one_copy_goes_on_wherever_it_was_made_and_however_far_behind_t
            X(the_heartbeats_go_on_across_the_conversion_and_a_copy_from_before_it_has_lost)
            X(a_folder_that_is_lost_before_it_is_linked_passes_its_parent_on)
            X(a_commit_on_a_stopped_cluster_causes_no_fork_on_any_host) X(a_start_delays_erasure_and_hides_who_the_original_is)
+           X(repositories_that_begin_at_the_same_time_get_different_series)
+           X(attempts_on_an_unwritable_repository_displace_no_series)
            X(a_predecessor_is_only_read_until_it_is_taken_over) X(the_formats_stay))
