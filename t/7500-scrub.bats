@@ -43,8 +43,8 @@ quiet() { # COMMAND...: succeeds without a word
 	assert_output ''
 }
 
-findings() { # FILTER of jq
-	ddb-scrub findings --json | jq -r "$1" | sort
+findings() { # JQ-FILTER [OPTION]
+	ddb-scrub findings --json "${@:2}" | jq -r "$1" | sort
 }
 
 # Until $TEMP/busy is gone.
@@ -234,7 +234,8 @@ mended() { # NODE
 	damage_middle_item "$file"
 	wait_for grep -q 'ddb-scrub findings --home' "$DDB_HOME/log/ddb.log"
 	# The scrub finds the block in the file, or while it reads the rows, whichever part is due first.
-	assert_equal "$(findings '"\(.verdict) \(.node)"' | uniq)" 'media c'
+	# The node repairs the block, so the next run may already have resolved the finding.
+	assert_equal "$(findings '"\(.verdict) \(.node)"' --all | uniq)" 'media c'
 	run -0 ddb down
 	refute pgrep -f "ddb-scrub.*$DDB_HOME"
 }
