@@ -56,7 +56,8 @@ static void put_node(struct autoadmin *a, struct json_write *w, const struct aut
 	}
 	if (node_has_pressure(n))
 		json_put_double(w, "pressure", 100.0 * n->pressure.now / MSG_PRESSURE_FULL, 1);
-	if (node_has_joined(n) && n->poll.status_at == 0) /* since this autoadmin started, so "groups" tells nothing */
+	/* The node has not reported since this autoadmin started, so its number of groups is unknown. */
+	if (node_has_joined(n) && n->poll.status_at == 0)
 		json_put_bool(w, "unreported", true);
 	json_write_object_end(w);
 }
