@@ -112,9 +112,9 @@ static size_t oldest_unused(const struct claim *c)
 
 /*
  * Two hosts that see different directories may begin at the same time.  Each needs a series of its own, or a host would
- * not notice later that its directory was replaced by the other.  So an unused series is taken again only when the claim
- * is full, as it becomes after many attempts on a repository that cannot be written.  Its heartbeat stays the same,
- * because it may have been stored after all.
+ * not notice later that its directory was replaced by the other.  So an unused series is taken again only when the
+ * claim is full, as it becomes after many attempts on a repository that cannot be written.  Its heartbeat stays the
+ * same, because it may have been stored after all.
  */
 uint64_t claim_begin(struct claim *c, const struct claim_now *now, bool is_empty)
 {
