@@ -324,4 +324,6 @@ history_check() {
 		check_point "$MODEL/items/$n" "$kind" "$table" "$what"
 	done 4<"$MODEL/points"
 	assert [ "$n" -gt 0 ]
+	# A test with many rounds can take ten minutes on a busy machine, and the runner ends a file that is silent for so long.
+	echo "# $n backups and times agree with the model" >&3
 }
