@@ -368,6 +368,7 @@ begins_after() { # TIME
 
 @test "archive: one that had vanished is copied over the new one, and then has the backups and times of both" {
 	local before after new part
+	need rsync
 	own_cluster
 	backed_up both
 	ddb recovery both on
