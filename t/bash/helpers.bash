@@ -397,9 +397,17 @@ active() { # TABLE
 }
 
 # Each replica has applied what the leader knows to be chosen.  Until there is a leader, nobody knows what that is.
+# `ddb status` shows reports that may be older than the last write, so the nodes are asked, too.  They need not all respond.
 applied() {
-	ddb status --json | jq -e '.cluster.tables | length > 0 and all(.[].partitions[].replicas;
-		any(.[]; .role == "leader") and length == 3 and (map(.committed, .applied) | unique | length == 1))'
+	local now
+	now=$(sed -nE 's/^node .* addr ([^ ]+).*/\1/p' "$DDB_HOME/cluster" |
+		xargs -I@ "$DDB_ROOT/build/rel/t/tools/say" "$DDB_HOME" tool @ 'node_status{}' |
+		sed -nE 's/^group_state\{group=([0-9]+) .* committed=([0-9]+) applied=([0-9]+) .*/{"group":\1,"committed":\2,"applied":\3}/p' |
+		jq -sc .) || :
+	ddb status --json | jq -e --argjson now "$now" '
+		def agree: map(.committed, .applied) | unique | length == 1;
+		.cluster.tables | length > 0 and all(.[].partitions[]; .group as $group |
+			(.replicas | any(.[]; .role == "leader") and length == 3 and agree) and ($now | map(select(.group == $group)) | agree))'
 }
 
 # restart_with_runs [OPTION...]: restarts the cluster, whose rows then lie in runs, and in no node's memory.  OPTIONs go to ddb up.
