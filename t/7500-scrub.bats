@@ -128,6 +128,11 @@ flip_bits() { # N
 	cluster_start
 	fill 6000
 	into_runs
+	# A node replaces its file as soon as it meets a flipped bit itself, for example when it helps to repair another node.
+	# The delay keeps each damaged file in place until the scrub has read it.
+	ddb down
+	DDB_FAULT=store.publish:delay=5s:1 again
+	wait_for runs_rest
 	ddb put items '{"id":0}'                         # a new key makes each node read the summaries of its runs, once
 	wait_for applied
 	lives=$(cat "$DDB_HOME"/log/node-?.log | grep -c 'serves as incarnation')
