@@ -27,7 +27,7 @@ flip() { # FILE BYTE
 
 is_stored() {
 	ddb status --json | jq -e '.cluster.tables | length > 0 and all(.[].partitions[].replicas[]; .committed == .applied)' &&
-		ddb metrics | awk '/^ddb_(node_unapplied_entries|store_queued_bytes)/ { n++; s += $2 } END { exit n == 0 || s > 0 }'
+		stores_are_idle
 }
 
 @test "rows: a crashed node has the items of its store and of its log, each in its last version" {

@@ -397,7 +397,8 @@ active() { # TABLE
 }
 
 # Each replica has applied what the leader knows to be chosen.  Until there is a leader, nobody knows what that is.
-# `ddb status` shows reports that may be older than the last write, so the nodes are asked, too.  They need not all respond.
+# `ddb status` shows reports that may be older than the last write, so this also asks the nodes themselves.
+# A node that does not respond is judged by its last report.
 applied() {
 	local now
 	now=$(sed -nE 's/^node .* addr ([^ ]+).*/\1/p' "$DDB_HOME/cluster" |
