@@ -97,6 +97,27 @@ ended() { # NODE
 	wait_for nodes 'map(.replicas) | .[0] > 0 and .[2] == .[0]'
 }
 
+@test "nodes: the first table after a start or an addition uses a node whose first report is late" {
+	local node
+	daemon_options ddb-node --lease 10s
+	sed -i '1a case " $* " in *" --node "[ab]2" "*) export DDB_FAULT=node.status:delay=1s:1 ;; esac' "$TEMP/with-options/ddb-node"
+	cluster_start
+	ddb node balance off
+	ddb node add a2 --zone zone-a --no-wait
+	wait_for nodes 'any(.name == "a2" and .up)'
+	ddb down
+	ddb up -d --port "$DDB_PORT" 3>&-
+	ddb create first --key id
+	ddb node add b2 --zone zone-b
+	ddb create second --key id
+	for node in a2 b2; do
+		grep 'fault node.status' "$DDB_HOME/log/node-$node.log"
+	done
+	wait_for whole
+	status '.cluster.tables[] | select(.name == "first") | any(.partitions[].replicas[]; .node == "a2")'
+	status '.cluster.tables[] | select(.name == "second") | any(.partitions[].replicas[]; .node == "b2")'
+}
+
 # bats test_tags=long
 @test "nodes: what cannot be is refused, and changes nothing" {
 	expect_faults

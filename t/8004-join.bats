@@ -148,6 +148,16 @@ as_stranger() { # FORMAT
 	printf "$1" | { openssl s_client -quiet -connect "$NET.1:7000" -cert "$TEMP/stranger.pem" -key "$TEMP/stranger.key" 2>/dev/null || true; }
 }
 
+@test "join: the next table uses the new host, even if the first report of its node is late" {
+	local token
+	token=$(enrol a init)
+	at a node balance off
+	DDB_FAULT=node.status:delay=1s:1 enrol b join "$token" --zone a
+	at a create music --key id
+	grep 'fault node.status' "$TEMP/b/log/node-a2.log"
+	wait_for eval 'at a node --json | jq -se "any(.name == \"a2\" and .replicas > 0)"'
+}
+
 @test "hostd: a peer without a token learns nothing, and a first host alone is healthy" {
 	enrol a init
 	at a status

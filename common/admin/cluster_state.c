@@ -349,3 +349,8 @@ const struct cluster_state_node *cluster_state_node(const struct cluster_state *
 			return &s->nodes[i];
 	return NULL;
 }
+
+bool cluster_state_node_is_ready(const struct cluster_state_node *n)
+{
+	return n->up && !n->is_unreported;
+}

@@ -79,4 +79,7 @@ void cluster_state_fini(struct cluster_state *s); /* leaves *s empty */
 const struct cluster_state_node *cluster_state_node(const struct cluster_state *s, const char *name); /* or NULL */
 const char *cluster_state_stalled(const struct cluster_state *s, const char *node); /* why its drain is; or NULL */
 
+/* A node is up as soon as autoadmin has connected to it, but new tables pass it over until its first report arrives. */
+bool cluster_state_node_is_ready(const struct cluster_state_node *n);
+
 #endif

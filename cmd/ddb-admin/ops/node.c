@@ -82,14 +82,14 @@ static int check_answer(const struct job *j, const struct msg_admin_done *m)
 	return code_of((enum result)m->result);
 }
 
-/* A node that autoadmin does not know is down. */
-static int poll_node(struct job *j, bool *up)
+/* A node that autoadmin does not know is not ready. */
+static int poll_node(struct job *j, bool *ready)
 {
 	struct cluster_state s = { 0 };
 	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
 	const struct cluster_state_node *n = cluster_state_node(&s, j->name);
 
-	*up = n != NULL && n->up;
+	*ready = n != NULL && cluster_state_node_is_ready(n);
 	cluster_state_fini(&s);
 	return code;
 }
@@ -262,7 +262,7 @@ static int add_node(void *job)
 	struct wait w = wait_begin(START_MS_MAX, WAIT_CLUSTER);
 	char *addr = j->addr == NULL ? mem_fmt("unix:run/node-%s.sock", j->name) : NULL;
 	struct item_build b;
-	bool up = false;
+	bool ready = false;
 	struct msg_admin_done done;
 	struct msg_node m;
 	int code = check_setting(j, true);
@@ -290,7 +290,7 @@ static int add_node(void *job)
 	}
 	if (code == 0)
 		code = add_to_cluster_file(j, &m);
-	while (code == 0 && !j->no_wait && (code = poll_node(j, &up)) == 0 && !up) {
+	while (code == 0 && !j->no_wait && (code = poll_node(j, &ready)) == 0 && !ready) {
 		if (!rpc_retry(j->rpc, &w)) {
 			log_err("%s: not up after %d s; its log is %s/log/node-%s.log", j->name, START_MS_MAX / 1000,
 			        j->home, j->name);

@@ -1,4 +1,5 @@
 /* The commands of ddb-autoadmin.  Each carries a fencing epoch; one lower than the highest seen is refused. */
+#include "base/fault.h"
 #include "data/table.h"
 #include "service/index/index_stream.h"
 #include "service/index/indexes.h"
@@ -266,6 +267,7 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 	                : replica_disk_full(n)                           ? RESULT_DISK_FULL
 	                                                                 : RESULT_OK;
 
+	(void)fault_hit("node.status"); /* for delays */
 	if (!msg_get_node_status(body, &m, MSG_VERSION))
 		m = (struct msg_node_status){ 0 };
 	else if (!replica_fenced(n, m.epoch) && !m.needs_untold && m.group == 0)

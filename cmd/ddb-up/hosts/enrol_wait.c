@@ -39,16 +39,21 @@ static const char *find_down(const struct cluster_state *s)
 	return NULL;
 }
 
-/* The nodes of a host that are down, and the first of them.  One that was removed meanwhile does not count. */
-static size_t count_down(const struct cluster_state *s, const struct cluster *c, const struct cluster_host *host,
-                         const struct cluster_node **first)
+static bool is_up(const struct cluster_state_node *n)
+{
+	return n->up;
+}
+
+/* Counts the nodes of a host that fail the test, and finds the first.  A removed node does not count. */
+static size_t count_failing(const struct cluster_state *s, const struct cluster *c, const struct cluster_host *host,
+                            bool (*test)(const struct cluster_state_node *n), const struct cluster_node **first)
 {
 	size_t count = 0;
 
 	for (const struct cluster_node *n = c->nodes; n < c->nodes + c->nodes_n; n++) {
 		const struct cluster_state_node *state = cluster_state_node(s, n->name);
 
-		if (state != NULL && !state->up && cluster_host_of(c, n) == host && count++ == 0)
+		if (state != NULL && !test(state) && cluster_host_of(c, n) == host && count++ == 0)
 			*first = n;
 	}
 	return count;
@@ -59,7 +64,7 @@ static void say_down(const struct cluster_state *s, const struct cluster *c, con
 	const struct cluster_node *n = cluster_node(c, name);
 	const struct cluster_host *host = n != NULL ? cluster_host_of(c, n) : NULL;
 
-	if (host != NULL && count_down(s, c, host, &n) == cluster_count_nodes(c, host))
+	if (host != NULL && count_failing(s, c, host, is_up, &n) == cluster_count_nodes(c, host))
 		log_warn("host %s is down, so not all data has three replicas; if it will not come back, run `ddb node "
 		         "remove --lost %s`",
 		         host->name, host->name);
@@ -128,7 +133,8 @@ static int await_reached(struct rpc *l, const struct cluster *c, const struct cl
 	size_t count, least = SIZE_MAX;
 	int code;
 
-	while ((code = cluster_state_fetch(&s, l, c)) == 0 && (count = count_down(&s, c, self, &down)) > 0)
+	while ((code = cluster_state_fetch(&s, l, c)) == 0 &&
+	       (count = count_failing(&s, c, self, cluster_state_node_is_ready, &down)) > 0)
 		if (count < least) {
 			least = count;
 			w = wait_begin(limit_ms, WAIT_CLUSTER);

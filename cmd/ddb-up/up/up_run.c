@@ -48,7 +48,7 @@ static bool is_healthy(struct client_http *h)
 	return ok;
 }
 
-/* Nodes that autoadmin does not hear, and partitions without a leader.  0 also if it does not say. */
+/* Counts the nodes that are not ready, and the partitions without a leader.  Returns 0 if autoadmin is silent. */
 static uint64_t count_missing(struct rpc *l, const struct cluster *c, bool with_leaders)
 {
 	/* The lowest limit leaves the tables out of the report. */
@@ -62,7 +62,7 @@ static uint64_t count_missing(struct rpc *l, const struct cluster *c, bool with_
 		cluster_state_parse(&s, m.body);
 	missing = with_leaders ? s.leaderless : 0;
 	for (size_t i = 0; i < s.nodes_n; i++)
-		missing += !s.nodes[i].up && cluster_node(c, s.nodes[i].name) != NULL;
+		missing += !cluster_state_node_is_ready(&s.nodes[i]) && cluster_node(c, s.nodes[i].name) != NULL;
 	cluster_state_fini(&s);
 	buf_fini(&answer);
 	return missing;
