@@ -100,6 +100,7 @@ ended() { # NODE
 @test "nodes: the first table after a start or an addition uses a node whose first report is late" {
 	local node
 	daemon_options ddb-node --lease 10s
+	# The wrapper delays the first report of the nodes a2 and b2, and of no others.
 	sed -i '1a case " $* " in *" --node "[ab]2" "*) export DDB_FAULT=node.status:delay=1s:1 ;; esac' "$TEMP/with-options/ddb-node"
 	cluster_start
 	ddb node balance off
