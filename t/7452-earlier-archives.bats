@@ -232,9 +232,13 @@ begin_three_hosts() {
 }
 
 # Each version prunes what the other one has written, and has left.
+#
+# The agent of 8a0c43c8 continues from its own position in the log.  If a push and a prune have both happened since its last round, it
+# stores the pruned entries again, as one long segment.  A backup needs some of them, so later prunes keep that segment.  Together with the
+# snapshot of the first backup, it makes the second pruned time restorable again.  The items must then be right.
 prune_with_both() { # NEW-HOST OLD-HOST
 	DDB_HOME=$TEMP/$1 with "$NEW" history_prune
-	DDB_HOME=$TEMP/$2 with "$OLD" history_prune
+	DDB_HOME=$TEMP/$2 with "$OLD" history_prune maybe-pruned
 }
 
 has_lost_nothing() {

@@ -10,7 +10,7 @@
 #	points          a line "KIND TABLE WHAT" for each backup and time; the file items/N has the items of line N
 #	step            a counter that makes all writes differ
 #
-# KIND is backup or deleted with an ARN, export with an ARN, or time, gap or pruned with microseconds since 1970.
+# KIND is backup, deleted or export with an ARN, or time, gap, pruned or maybe-pruned with microseconds since 1970.
 #
 # The tables are:
 #
@@ -107,9 +107,9 @@ is_later_than() { # MICROSECONDS
 }
 
 # Only the backups of the table keep its earlier snapshots and log.
-history_prune() {
+history_prune() { # [KIND]
 	history_put short a m z
-	model_note pruned short "$(date +%s%6N)"
+	model_note "${1:-pruned}" short "$(date +%s%6N)"
 	history_put short a m z
 	ddb-archive snapshot short
 	history_put short a
@@ -307,6 +307,7 @@ check_point() { # FILE KIND TABLE WHAT
 		ddb-archive list --json "$3" || : # after a failure, this shows how far the table was pruned
 		run -8 ddb-archive restore --print "$3" --to-time "$4"
 		;;
+	maybe-pruned) prints_model_items "$1" "$3" --to-time "$4" || [ $? -eq 8 ] ;;
 	*) fail "unknown point: $*" ;;
 	esac
 }
