@@ -75,10 +75,19 @@ overload() { # BYTES: loads new items of that size until they are rejected
 }
 
 # A full disk gets space back from logs and compactions.  This fills that, too, until no more is to come.
+# A node looks at its disk only every 250 ms or so.  Just after a log has been trimmed, the log is short and the node still
+# reports a full disk, although it will accept the next put.  So the reports count only if they are of the present free space.
 fill() { # BYTES
 	is_idle() { ddb metrics | awk '/^ddb_store_merging/ { n++; busy += $2 } END { exit busy || !n }'; }
+	is_full_at_present() {
+		local metrics
+		metrics=$(ddb metrics) && awk -v free=$(($(stat -f -c '%a * %S' "$DDB_HOME"))) '
+			/^ddb_node_disk_free_bytes/ { n++; differs += $2 != free }
+			/^ddb_node_disk_full/ { differs += $2 == 0 }
+			END { exit differs || !n }' <<<"$metrics"
+	}
 	overload "$1"
-	wait_for -t 300 eval "all_find_it_full || overload $1; is_idle && has_short_logs"
+	wait_for -t 300 eval "all_find_it_full || overload $1; is_idle && has_short_logs && is_full_at_present"
 }
 
 has_event() {
