@@ -121,6 +121,12 @@ is_rejected() { # TEXT CHECK...
 	is_rejected 'exit status 137' search_with exits 137
 }
 
+@test "search_with: a file that vanishes does not match a negated test of find, but one that stays does" {
+	touch stays
+	run -0 search_with find . -type f \( -name stays -o -exec rm {} \; \) ! -uid $((EUID + 1)) -print
+	assert_output ./stays
+}
+
 @test "any_file_has: it tells a match from none, and from a missing directory" {
 	run -0 any_file_has word .
 	assert_output ./file

@@ -243,7 +243,7 @@ drop_in() { # UNIT
 	assert_equal "${#lines[@]}" 1
 	assert_regex "$stderr" 'ddb join TOKEN --service --zone'
 	assert_equal "$(at a stat -c %U:%a /etc/ddb{,/host.key} | xargs)" 'root:755 ddb:600'
-	assert_equal "$(at a find /var/lib/ddb ! -user ddb)" /var/lib/ddb/lost+found
+	assert_equal "$(search_with at a find /var/lib/ddb ! -user ddb)" /var/lib/ddb/lost+found
 	wait_for unit_has a ddb StatusText '^serving http://localhost:8100'
 	assert_equal "$(ddb_at a config get scrub) $(ddb_at a config get no-throttle)" '3d on'
 	at a systemctl start ddb-archive-{verify,drill}

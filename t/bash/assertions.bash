@@ -105,15 +105,23 @@ assert_empty() { # VALUE
 
 # search_with grep|find ARG...: runs the command, and fails only if the search could not be done.  It is no error that nothing matches, or
 # that a daemon deletes a file while its directory is searched.  It is an error that a file or directory among the ARGs is missing.
+# find prints such a file if its test is a negation, as in `! -uid 0`, because the failed stat makes `-uid 0` false.  That line is dropped.
 search_with() {
-	local errors line argument status=0 vanished="^[a-z0-9]+: (‘|')?([^’']+)(’|')?: No such file or directory$"
-	{ errors=$("$@" 2>&1 >&5) || status=$?; } 5>&1
+	local found errors line argument gone=() status=0 vanished="^[a-z0-9]+: (‘|')?([^’']+)(’|')?: No such file or directory$"
+	found=$(mktemp)
+	errors=$("$@" 2>&1 >"$found") || status=$?
 	[ -z "$errors" ] || while IFS= read -r line; do
-		[[ $line =~ $vanished ]] || status=3
+		[[ $line =~ $vanished ]] && gone+=(-e "${BASH_REMATCH[2]}") || status=3
 		for argument; do
 			[ "$argument" != "${BASH_REMATCH[2]:-}" ] || status=3
 		done
 	done <<<"$errors"
+	if [ ${#gone[@]} -eq 0 ]; then
+		cat "$found"
+	else
+		grep -avxF "${gone[@]}" "$found" || :
+	fi
+	rm "$found"
 	[ "$status" -gt 2 ] || return 0
 	echo "search_with: $*: ${errors:-exit status $status}" >&2
 	return 2
