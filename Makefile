@@ -169,7 +169,7 @@ library = $(call objects,$(filter-out %/main.c $(call united,$(call sources,$(1)
 # A program's sources see its own headers, tests those of every program.
 see = $(if $(filter t/%,$(1)),-It/unit) $(patsubst %,-Icmd/%,$(if $(filter cmd/%,$(1)),$(word 2,$(subst /, ,$(1))),$(folders)))
 
-.PHONY: all objects run check check-strict check-all coverage lint format compile_commands.json soak install deb image manifest dist clean FORCE
+.PHONY: all objects run check check-strict check-all coverage lint format compile_commands.json soak install man html deb image manifest dist clean FORCE
 .SECONDARY:
 .DELETE_ON_ERROR:
 
@@ -177,7 +177,7 @@ all: $(addprefix $(bin)/,$(programs))
 objects: $(call objects,$(product))
 
 # The goals for which this make compiles.  The others call another make for that, or need none.
-compiling := $(filter-out clean run check check-strict check-all coverage soak lint format compile_commands.json deb image manifest dist,$(or $(MAKECMDGOALS),all))
+compiling := $(filter-out clean run check check-strict check-all coverage soak lint format compile_commands.json man html deb image manifest dist,$(or $(MAKECMDGOALS),all))
 
 ifneq ($(compiling),)
 compilers := gcc $(gcc_needed) or clang $(clang_needed)
@@ -249,13 +249,28 @@ soak:
 	contrib/install-deps build check check-all
 	SOAK=1 t/run-checks $(ONLY)
 
+# The guides are written in Markdown, and the other pages in mdoc.  `man -M build/man ddb` reads the manual without installing it.
+guides := $(patsubst man/%.md,build/man/man7/%,$(wildcard man/*.7.md))
+man: $(guides)
+	@for page in man/*.[1-8]; do mkdir -p build/man/man$${page##*.} && cp $$page build/man/man$${page##*.} || exit; done
+
+build/man/man7/%: man/%.md contrib/manual/roff
+	$(call quiet,man)$(folder) contrib/manual/roff $< >$@.$$$$ && mv $@.$$$$ $@ || { rm -f $@.$$$$; exit 1; }
+
+html:
+	contrib/install-deps html
+	rm -rf build/html
+	contrib/manual/html build/html
+	@echo 'The manual is in build/html; open index.html there.'
+
 # Only what exists is installed; see INSTALL for the places.
 put = $(if $(wildcard $(2)),install -d $(DESTDIR)$(3) && install -m $(1) $(wildcard $(2)) $(DESTDIR)$(3))
-install: all
+install: all $(guides)
 	$(call put,755,$(addprefix $(bin)/,$(programs)),$(PREFIX)/bin)
 	$(call put,644,man/*.1,$(PREFIX)/share/man/man1)
 	$(call put,644,man/*.5,$(PREFIX)/share/man/man5)
 	$(call put,644,man/*.7,$(PREFIX)/share/man/man7)
+	$(if $(guides),install -m 644 $(guides) $(DESTDIR)$(PREFIX)/share/man/man7)
 	$(call put,644,man/*.8,$(PREFIX)/share/man/man8)
 	$(call put,644,contrib/completion/ddb,$(PREFIX)/share/bash-completion/completions)
 	$(call put,644,contrib/cron.d/ddb-archive contrib/prometheus/ddb.rules.yml contrib/grafana/ddb.json,$(PREFIX)/share/doc/ddb)
