@@ -370,21 +370,25 @@ post_once() {
 		-H "X-Amz-Target: DynamoDB_20120810.$target" --data-binary "$body" "$@" "http://127.0.0.1:$DDB_PORT/"
 }
 
-# A manual page as a script.  "$ " begins a command, "> " continues it, and other lines of such an example are its output.
+# The lines of the examples in a page of man/, or of those under a heading.
+page_examples() { # PAGE [HEADING]
+	"$DDB_ROOT/t/examples" lines "$DDB_ROOT/man/$1" "${@:2}"
+}
+
+# The sessions of a page as a script, for a test that must prepare more than t/1090-examples.bats does.
 page_script() { # PAGE
-	awk '
-		function run() {
-			if (command == "") return
-			code = match(command, /# exits [0-9]+/) ? substr(command, RSTART + 8, RLENGTH - 8) : 0
-			printf "run -%d --separate-stderr eval \"$(cat <<\"COMMAND\"\n%s\nCOMMAND\n)\"\n", code, command
-			if (shown != "") printf "assert_output \"$(cat <<\"SHOWN\"\n%sSHOWN\n)\"\n", shown
-			command = shown = ""
-		}
-		{ gsub(/\\e/, "\\") }
-		/^\.Ed/ { run() }
-		/^\$ / { run(); command = substr($0, 3); next }
-		/^> / { command = command "\n" substr($0, 3); next }
-		command != "" { shown = shown $0 "\n" }' "$DDB_ROOT/man/$1"
+	"$DDB_ROOT/t/examples" sessions "$DDB_ROOT/man/$1"
+}
+
+# The output is what a page shows, in which "..." stands for any text.  Blanks at the ends of lines do not count.
+assert_shown() { # SHOWN OUTPUT
+	local pattern
+	pattern=$(sed 's/ *$//; s/[][\\*?()|@!+]/\\&/g; s/\.\.\./*/g' <<<"$1")
+	pattern=${pattern//$'\n*\n'/$'\n*'}
+	pattern=${pattern/%$'\n*'/*}
+	pattern=${pattern/#$'*\n'/*}
+	# shellcheck disable=SC2053 # it is a pattern
+	[[ $(sed 's/ *$//' <<<"$2") == $pattern ]] || fail "the page shows:"$'\n'"$1"$'\n'"but the output is:"$'\n'"$2"
 }
 
 # What `run` has just got from post is this refusal.
