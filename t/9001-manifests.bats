@@ -78,7 +78,7 @@ render() { # OPTION...
 	kubernetes_start
 	kubectl apply -f "$DDB_ROOT/t/golden/kubernetes-v1.yaml"
 	kubectl apply -f "$DDB_ROOT/contrib/kubernetes/ddb.yaml"
-	sed -n '/^hosts: /,/^\.Ed/{/^\./!p}' "$DDB_ROOT/man/ddb-containers.7" >"$TEMP/values"
+	page_examples ddb-containers.7.md 'Values for production' >"$TEMP/values"
 	helm install other "$CHART" --values "$TEMP/values" --set 'image=ddb:1,nodeSelector.disk=ssd,tolerations[0].operator=Exists'
 	wait_for kubectl get pods {ddb,other}-{0,1,2}
 	assert_equal "$(kubectl get pods --selector app.kubernetes.io/name=ddb -o name | xargs)" 'pod/ddb-0 pod/ddb-1 pod/ddb-2'

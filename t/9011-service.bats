@@ -227,7 +227,7 @@ drop_in() { # UNIT
 	at a ddb create notes --key id
 	at a ddb put notes '{"id":"1"}'
 	at a ddb doctor | grep -E '^fail +boot .*MOVING A HOST'
-	at a sh -ec "$(sed -n '/^.Sh MOVING/,/^.Ed/s/^# //p' "$DDB_ROOT/man/ddb-service.7")"
+	at a sh -ec "$(page_examples ddb-service.7.md 'Moving a host into the service' | sed 's/^# //')"
 	run -2 at a "${init[@]}" --service
 	assert_output --partial '`chown ddb /etc/host.key`'
 	at a chown ddb /etc/host.key

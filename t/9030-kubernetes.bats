@@ -67,7 +67,7 @@ prometheus_start() {
 	cp "$debian/usr/bin/prometheus" "$DDB_ROOT/contrib/prometheus/ddb.rules.yml" "$SHARED"
 	{
 		echo 'global: {scrape_interval: 5s, evaluation_interval: 5s}'
-		sed -n '/^rule_files:/,/^\.Ed/{/^\./!p}' "$DDB_ROOT/man/ddb-containers.7"
+		page_examples ddb-containers.7.md 'Prometheus without the Operator'
 	} >"$SHARED/prometheus.yml"
 	serve_at a /shared/prometheus --config.file /shared/prometheus.yml
 }

@@ -1,14 +1,7 @@
-# tour.bash: the tours of README.md and ddb-tour(7): their lines as they stand there, in their order, in one shell.
+# tour.bash: the commands of ddb-tour(7), as they stand there, in their order, in one shell.
 
-readme_lines() {
-	sed -n '/^## A tour/,/^## /s/^    //p' "$DDB_ROOT/README.md"
-}
-
-# A comment before a command goes behind it.
 page_lines() { # SECTION
-	awk -v s=".Ss $1" '/^\.S[sh]/ { here = $0 == s } /^\.Ed/ { on = 0 }
-		on && /^#/ { comment = " " $0; next } on { print $0 comment; comment = "" }
-		here && /^\.Bd/ { on = 1 }' "$DDB_ROOT/man/ddb-tour.7"
+	page_examples ddb-tour.7.md "$1" | sed -n 's/^\$ //p'
 }
 
 # What the line has printed, for a line that runs until the user ends it.  A write gives it something to print.
@@ -29,13 +22,12 @@ play() { # LINE
 	wait "$pid" || :
 }
 
-# The current directory has bin/ddb, and the cluster of DDB_HOME is running.
-tour() { # [COMMAND that prints the lines]
+# The cluster of DDB_HOME is running.
+tour() {
 	local line lines out=$BATS_TEST_TMPDIR/out
 	unset "${!AWS_@}"
 	export AWS_PAGER=
-	[ $# -gt 0 ] || set -- page_lines 'A table and its cluster'
-	mapfile -t lines < <("$@")
+	mapfile -t lines < <(page_lines 'A table and its cluster')
 	[ "${#lines[@]}" -gt 10 ]
 	for line in "${lines[@]}"; do
 		[ -z "${QUICK:-}" ] || line=${line/--duration 10s/--duration 200ms --items 100}
