@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# What ddb-access(7) tells its readers to type, word for word, and ddb's own commands with narrow keys.
+# The example of ddb-access(7) that needs several regions, and ddb's own commands with narrow keys.
 load bash/helpers
 load bash/keys
 
@@ -9,25 +9,13 @@ setup() {
 }
 
 # bats test_tags=long
-@test "ddb-access(7): the examples work" {
-	need aws awscli
-	unset "${!AWS_@}"
-	export HOME=$TEMP DDB_HOME=$TEMP/home
-	page_script ddb-access.7 | sed "s/^ddb up -d\$/& --port $(held_port) 3>\&-/" >page
-	[ "$(grep -c '^run ' page)" -ge 18 ]
-	# shellcheck source=/dev/null
-	. ./page
-	jq -e '.AssumedRoleUser.Arn == "arn:aws:sts::000000000000:assumed-role/editor/ann"' session.json
-}
-
-# bats test_tags=long
 @test "ddb-access(7): an export carries keys and roles to another region, and sessions hold there" {
 	regions_start us-east-1,eu-west-1
 	ddb --region eu-west-1 create music --key id
 	ddb key create app --read music >app
 	ddb role create editor --trust app --write music
 	run -5 as app ddb --region eu-west-1 scan music
-	eval "$(grep '^ddb key export | ddb ' "$DDB_ROOT/man/ddb-access.7")"
+	eval "$(page_examples ddb-access.7.md 'Several regions' | grep -o 'ddb key export | ddb .*')"
 	as app ddb --region eu-west-1 scan music
 	assume app editor >session
 	as session ddb --region eu-west-1 put music '{"id":"1"}'

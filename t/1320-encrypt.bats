@@ -603,7 +603,8 @@ print(struct.pack("<QBQQ", stamp, 0, version + 1, 1).hex())' <home/settings.d/do
 		n=$((n + 1))
 		echo "# $line"
 		bash -ec "$line" </dev/null 3>&-
-	done < <(sed -n "s|/etc/ddb|$TEMP/etc|g; s|/mnt/safe|$TEMP/safe|g; s/^\\$ //p" "$DDB_ROOT/man/ddb-encryption.7")
+	done < <(for heading in 'Turning encryption on' 'Rotating the key'; do page_examples ddb-encryption.7.md "$heading"; done |
+		sed -n "s|/etc/ddb|$TEMP/etc|g; s|/mnt/safe|$TEMP/safe|g; s/^\\$ //p")
 	assert_equal "$n" 8
 	state '.archive | length == 1 and .[0].current and .[0].bytes > 0'
 	refute has_plain

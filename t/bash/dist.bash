@@ -1,10 +1,10 @@
 # dist.bash: what the tests of the npm package and the wheel share.
 
-# Writes the examples that ddb-testing(7) introduces with these names.
+# Writes the examples that ddb-testing(7) marks as the files with these names.
 examples() { # FILE...
-	local file
+	local file fence='```'
 	for file; do
-		sed -n "/^\.Pa $file :\$/,/^\.Ed/{/^\./!p}" "$DDB_ROOT/man/ddb-testing.7" >"$file"
+		sed -nE "/^<!-- file: $file -->\$/,/^$fence\$/{/^(<!--|$fence)/!p}" "$DDB_ROOT/man/ddb-testing.7.md" >"$file"
 		[ -s "$file" ] || fail "ddb-testing(7) has no example $file"
 	done
 }
