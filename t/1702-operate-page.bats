@@ -4,7 +4,7 @@ load bash/helpers
 
 # The page's commands, a line each.  A test cannot wait for ten minutes, have port 8000, press Ctrl-C, or be asked whether it is sure.
 commands() {
-	sed -n 's/^\$ //p' "$DDB_ROOT/man/ddb-operate.7" | sed 's/ --to-time "10 minutes ago"//; s/^ddb up -d$/ddb up -d --port 0/; s/^ddb drop .*/& --yes/
+	page_examples ddb-operate.7.md | sed -n 's/^\$ //p' | sed 's/ --to-time "10 minutes ago"//; s/^ddb up -d$/ddb up -d --port 0/; s/^ddb drop .*/& --yes/
 		s/^ddb trace/timeout --preserve-status 2 &/'
 }
 

@@ -274,7 +274,7 @@ first_life() {
 	lose_cluster
 
 	new_cluster c
-	run -0 bash -e < <(sed -n '/^\.Ss All nodes/,/^\.Ed/s/^n\$ //p' "$DDB_ROOT/man/ddb-operate.7" | sed "s,/mnt/safe,$TEMP,")
+	run -0 bash -e < <(page_examples ddb-operate.7.md 'All hosts are lost' | sed -n "s,/mnt/safe,$TEMP,; s/^n\\$ //p")
 	assert_output --partial "$ARN"
 	assert_equal "$(ddb call ListExports '{}' | jq -r '.ExportSummaries[].ExportArn')" "$exported"
 	assert_equal "$(ddb call DescribeExport "{\"ExportArn\":\"$exported\"}" | jq -r .ExportDescription.ExportStatus)" COMPLETED

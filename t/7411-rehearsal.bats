@@ -91,7 +91,7 @@ stop_load() {
 
 # What is typed on HOST in the section's Nth example.
 commands() { # N HOST
-	sed -n '/^\.Ss Rehearsing/,/^\.Ss A setting/p' "$DDB_ROOT/man/ddb-operate.7" | awk -v n="$1" '/^\.Bd/ { i++ } i == n' |
+	awk -v n="$1" '/^## / { on = /Rehearsing/ } on && /^```console/ { i++ } on && i == n' "$DDB_ROOT/man/ddb-operate.7.md" |
 		sed -n "s|/mnt/safe|$TEMP/safe|; s|s3://backups/ddb|$BUCKET_URL|; s/^$2\\$ //p" |
 		if [ -e safe/archive.key ]; then cat; else sed '/# if encrypted/d'; fi
 }

@@ -46,7 +46,7 @@ follow() { # SECTION
 		n=$((n + 1))
 		echo "# $line"
 		typed_slowly "${line%%\$ *}" "${line#*\$ }" || return 1
-	done < <(awk -v s=".Ss $1" '/^\.S[sh]/ { on = $0 == s } on && /^[ab]\$ /' "$DDB_ROOT/man/ddb-regions.7")
+	done < <(page_examples ddb-regions.7.md "$1" | grep '^[ab]\$ ')
 	[ "$n" -gt 0 ]
 }
 
@@ -76,18 +76,18 @@ ids_at() { # HOST
 # bats test_tags=long
 @test "ddb-regions(7): two sites replicate over HTTPS; one has an outage, is given up, returns, and loses its disks" {
 	follow Certificates
-	follow Start
-	run -0 follow Peers
+	follow 'Start the clusters'
+	run -0 follow 'Connect the regions'
 	assert_output --partial 'does not know this one yet'
 	assert_line --regexp '^eu-west-1 +https://10.77.0.2:8443 +yes'
-	run -0 follow 'A replica'
+	run -0 follow 'Add a replica'
 	assert_output --partial 'from b'
 	run -0 follow 'Watch the lag'
 	assert_line --regexp '^ddb_replication_lag_seconds\{.*table="notes",from="eu-west-1"'
-	follow Verify
+	follow 'Verify the replicas'
 	follow 'A short outage'
 	assert_equal "$(ids_at b)" '1 2 3'
-	follow 'A site is given up'
+	follow 'Give up a site'
 	typed a 'ddb replica notes --json' | jq -se 'length <= 1'
 	follow 'The site returns'
 	assert_equal "$(grep -c '"text"' "$TEMP/b/notes-of-b")" 3

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The section of ddb-operate(7) on settings, word for word, on hosts that are network namespaces.  e is the other region.
+# The sections of ddb-operate(7) on settings and lost hosts, word for word, on hosts that are network namespaces.  e is the other region.
 load bash/helpers
 load bash/hosts
 
@@ -18,9 +18,15 @@ at() { # HOST COMMAND...
 	HOME=$TEMP/user-$1 on "$@" </dev/null 3>&-
 }
 
-commands() {
-	sed -n '/^\.Ss A setting must change/,/^\.Ss A new version/s/^\([a-d]\)\$ /\1 /p' "$DDB_ROOT/man/ddb-operate.7" |
-		sed "s|/mnt/archive|$TEMP/archive|; s/OLD-KEY-ID/$OLD/"
+# Runs the commands of a section, which must have COUNT of them.  A test has no terminal on which to confirm a rescue.
+follow() { # SECTION COUNT
+	local host line n=0
+	while read -r host line; do
+		n=$((n + 1))
+		echo "# $host $line"
+		at "${host%\$}" bash -c "$line"
+	done < <(page_examples ddb-operate.7.md "$1" | sed "s|/mnt/archive|$TEMP/archive|; s/OLD-KEY-ID/${OLD:-}/; s/ddb rescue/& --yes/")
+	assert_equal "$n" "$2"
 }
 
 other_region() {
@@ -47,7 +53,7 @@ signed_by() { # HOST FILE
 
 # bats test_tags=long
 @test "ddb-operate(7): an archive, a peer and a root key outlive the host that has set them, and a restart of all" {
-	local host line n=0 pids=()
+	local host n pids=()
 	hosts_start a b c d e
 	cd "$TEMP"
 	unset "${!AWS_@}"
@@ -61,12 +67,11 @@ signed_by() { # HOST FILE
 	at a ddb create notes --key id
 	signed_by c old.env
 
-	while read -r host line; do
-		n=$((n + 1))
-		echo "# $host\$ $line"
-		at "$host" bash -c "$line"
-	done < <(commands)
-	assert_equal "$n" 13
+	follow 'A setting must change on all hosts' 7
+	at a ddb down
+	follow 'A host died' 3
+	at b ddb down
+	at b ddb up -d
 
 	assert_file_not_exists d/credentials.before
 	rm -r a user-a eu.pem
@@ -92,4 +97,23 @@ signed_by() { # HOST FILE
 		wait_for is_archived "$host" "from-$host"
 		wait_for at "$host" ddb status
 	done
+}
+
+# bats test_tags=long
+@test "ddb-operate(7): the host that is left of three serves again, and two new ones join it" {
+	hosts_start a b c d e
+	cd "$TEMP"
+	unset "${!AWS_@}"
+	at c ddb init --addr 10.77.0.3 --zone c >token
+	at c ddb create notes --key id
+	at c ddb put notes '{"id":"1"}'
+	at a ddb join --token-file token --zone a
+	at b ddb join --token-file token --zone b
+	at a ddb down
+	at b ddb down
+	follow 'Two of three hosts are lost' 4
+	at d ddb join --token-file token --zone a --name d
+	at e ddb join --token-file token --zone b --name e
+	assert_equal "$(at e ddb get notes 1 --consistent)" '{"id":"1"}'
+	wait_for at c ddb status
 }

@@ -55,7 +55,7 @@ teardown_file() {
 
 # Prints "HOST# COMMAND", one a line.
 commands_of() { # SECTION
-	sed -n "/^\.Sh $1/,/^\.Sh /p" "$DDB_ROOT/man/ddb-production.7" | sed -n '/^\.Bd/,/^\.Ed/{/^\./!p}' | sed -z 's/ \\e\n */ /g'
+	page_examples ddb-production.7.md "$1" | sed -z 's/ \\\n */ /g'
 }
 
 # Runs a command on a terminal, and answers its questions for the bucket's key.
@@ -141,7 +141,7 @@ prometheus_finds() { # QUERY
 }
 
 @test "at most twelve commands, and no chains of them, lead to a cluster that ddb doctor accepts" {
-	commands_of 'SETTING UP' >steps
+	commands_of 'Setting up' >steps
 	assert_equal "$(wc -l <steps)" 12
 	refute grep -E '[;&|`]|\$\(' steps
 	assert_equal "$(tail -n 1 steps)" 'a# ddb doctor'
@@ -231,12 +231,12 @@ keep_ordering() {
 	load=$!
 	for host in a b c; do
 		at $host sh -ec 'rm ./*.deb; cp /shared/next/*.deb .'
-		follow < <(commands_of UPGRADING | sed -n "s/VERSION/$version/; s/^each/$host/p") 2> >(tee said >&2)
+		follow < <(commands_of Upgrading | sed -n "s/VERSION/$version/; s/^each/$host/p") 2> >(tee said >&2)
 		grep 'this takes about' said
 		grep 'systemctl restart ddb-canary' said
 		[ $host = c ] || at a ddb doctor | grep -E "^fail +version .*$version"
 	done
-	follow < <(commands_of UPGRADING | grep -v ^each)
+	follow < <(commands_of Upgrading | grep -v ^each)
 	touch upgraded
 	wait $load
 	all_serve_all_orders
@@ -287,7 +287,7 @@ jobs_have_passed() {
 	done
 	follow < <(head -n 6 steps)
 	at a sh -c 'umask 077; cat >ddb.kit' <kit
-	follow < <(commands_of RECOVERING)
+	follow < <(commands_of Recovering)
 	follow < <(tail -n 4 steps)
 
 	copy_authority
