@@ -94,8 +94,7 @@ class_of() { # TABLE
 	ddb put orders '{"id":"new"}'
 	expected=$(ddb scan orders --typed --consistent | sort)
 	ddb del orders lost
-	run -1 bash -e <(awk '/^\.Sh EXAMPLES/ { on = 1 } on && /^\.Ed/ { exit } take; on && /^\.Bd/ { take = 1 }' "$DDB_ROOT/man/ddb-backup.1" |
-		sed "s/10 minutes ago/$good/")
+	run -1 bash -e <(page_examples ddb-backup.1 EXAMPLES | sed "s/^\$ //; s/10 minutes ago/$good/")
 	assert_equal "$(ddb scan orders --typed --consistent | sort)" "$expected"
 }
 

@@ -58,7 +58,8 @@ has_count() { # COUNT TABLE [OPTION...]
 
 @test "ddb-bulk(1): the example adds the new item, and reports the one that exists" {
 	cluster_start
-	run -0 --separate-stderr sh -ec "$(sed -n '/^\.Bd/,/^\.Ed/{/^\./!p}' "$DDB_ROOT/man/ddb-bulk.1")"
+	run -0 --separate-stderr sh -ec "$(page_examples ddb-bulk.1 DESCRIPTION | sed -n 's/^[$>] //p')"
+	assert_shown "$(page_examples ddb-bulk.1 DESCRIPTION | tail -n 1)" "$output"
 	assert_equal "$(jq -c '[.s3Key, .line, .Item.id.S, .ExistingItem.count.N]' <<<"$output")" '["new.ion",2,"nut","7"]'
 	assert_regex "$stderr" 'records processed: 2, of which refused: 0'
 	assert_file_exists "$DDB_HOME/buckets/${stderr##*report: s3://}"

@@ -247,7 +247,7 @@ last_inherited() { # TABLE
 }
 
 # bats test_tags=long
-@test "copy: the commands of ddb-archive(8) make copies under load that verify and recover" {
+@test "copy: the commands of ddb-backups(7) make copies under load that verify and recover" {
 	local tool i
 	{ command -v rsync && command -v rclone; } >/dev/null || skip 'rsync or rclone is missing'
 	two_states
@@ -274,7 +274,8 @@ last_inherited() { # TABLE
 }
 
 copy_with() { # TOOL
-	grep "^$1 " "$DDB_ROOT/man/ddb-archive.8" | sed -E "s,/mnt/archive|main:[^ ]*,$TEMP/repo,; s,/mnt/copy|other:[^ ]*,$TEMP/$1," |
+	page_examples ddb-backups.7.md 'Keeping a second copy' | cut -c 3- | grep "^$1 " |
+		sed -E "s,/mnt/archive|main:[^ ]*,$TEMP/repo,; s,/mnt/copy|other:[^ ]*,$TEMP/$1," |
 		RCLONE_CONFIG=$TEMP/rclone.conf bash -e
 }
 

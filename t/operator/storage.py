@@ -1,6 +1,6 @@
 """The places that hold an archive or a copy of it: directories, or prefixes of a bucket.
 
-start_copy uses the commands of "A second copy" in ddb-archive(8).
+start_copy uses the commands of "Keeping a second copy" in ddb-backups(7).
 """
 import os
 import shutil
