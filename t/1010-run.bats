@@ -42,7 +42,7 @@ start_waiting() { # OPTION...
 	cat >test.js <<-'END'
 		new (require("@aws-sdk/client-dynamodb").DynamoDB)().listTables().then((out) => console.log(`${out.TableNames.length} tables`));
 	END
-	run -0 bash -ec "$(grep '^ddb run ' "$DDB_ROOT/man/ddb-run.1")"
+	run -0 bash -ec "$(page_examples ddb-run.1 | sed -n 's/^\$ //p')"
 	assert_line '0 tables'
 	assert_line things
 }

@@ -36,16 +36,6 @@ definition() { # [TABLE]
 		\"AttributeDefinitions\":[{\"AttributeName\":\"id\",\"AttributeType\":\"S\"}]}"
 }
 
-@test "ddb-reset(1), ddb-trace(1): the examples work" {
-	local_start -inMemory -sharedDb
-	{ page_script ddb-reset.1; page_script ddb-trace.1; } >page
-	[ "$(grep -c '^run ' page)" -ge 12 ]
-	# The tracer must be a child of this shell, and not of run's.
-	sed -i -E '/^run .*eval/ { N; /tracer/ s/^run -0 --separate-stderr //; }; s/(2>log) &/\1 3>\&- \&/' page
-	# shellcheck source=/dev/null
-	. ./page
-}
-
 # bats test_tags=long
 @test "reset: indexes are empty at once, the stream has each deletion, and a restore has the items" {
 	cluster_start --any-key

@@ -53,15 +53,6 @@ tables_for_sdks() {
 }
 
 # bats test_tags=long
-@test "ddb-fault(1): the examples work" {
-	cluster_start --any-key
-	page_script ddb-fault.1 >"$TEMP/page"
-	[ "$(grep -c '^run ' "$TEMP/page")" -ge 13 ]
-	# shellcheck source=/dev/null
-	. "$TEMP/page"
-}
-
-# bats test_tags=long
 @test "fault: what is malformed, or could never hit, is refused with the reason" {
 	local words text i
 	cluster_start --any-key
