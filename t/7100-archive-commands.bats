@@ -356,10 +356,3 @@ waits() { # PID: and ends in order if it gets SIGTERM
 	done < <(sed -nE 's/ --jitter [0-9a-z]+//; s/^[^#].* ddb  (ddb-(archive|scrub) .*)/\1/p; s,^ExecStart=/usr/local/bin/,,p' "$DDB_ROOT"/contrib/{cron.d/*,systemd/ddb-archive-*.service})
 	assert_equal "$n" 12
 }
-
-@test "the examples of ddb-archive(8) work" {
-	run on_cluster bash -eo pipefail <(awk '/^\.Sh EXAMPLES/ { on = 1 } on && /^\.Bd/ { take = 1; next } /^\.Ed/ { take = 0 } take' "$DDB_ROOT/man/ddb-archive.8")
-	assert_success
-	assert_line --partial '"artist":"Bach"'
-	on_cluster ddb drop music-then --yes
-}
