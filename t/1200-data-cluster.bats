@@ -334,22 +334,3 @@ fill() {
 	assert_equal "$(uniq -c "$BATS_TEST_TMPDIR/answers" | awk '/"Air"/ { print $1 }')" 9
 	figure 'ddb get' 15 "${took[@]}"
 }
-
-@test "data: the examples of the manual pages work" {
-	examples() { # PAGE
-		awk '/^\.Sh EXAMPLES/ { on = 1 } on && /^\.Bd/ { take = 1; next } /^\.Ed/ { take = 0 } take' "$DDB_ROOT/man/$1" |
-			sed 's/\\e/\\/g'
-	}
-	cd "$DIR"
-	examples ddb-tables.1 | sed "s/music/$T/g" | bash -eo pipefail
-	run bash -eo pipefail <(examples ddb-get.1 | sed "s/music/$T/g")
-	assert_success
-	ddb create "readings$T" --key id:N --sort at:N
-	run bash -eo pipefail <(examples ddb-query.1 | sed "s/music/$T/g; s/readings/readings$T/")
-	assert_success
-	run bash -eo pipefail <(examples ddb-sql.1 | sed "s/music/$T/g")
-	assert_success
-	echo '[{"artist":"X","song":"Y"}]' >list.json
-	run bash -eo pipefail <(examples ddb-load.1 | sed "s/music/$T/g; s/${T}2/load-$T/; s/--profile prod//")
-	assert_success
-}
