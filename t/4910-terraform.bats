@@ -24,7 +24,7 @@ get_programs() {
 	}
 }
 
-# A directory with the provider as ddb-up(1) says.  It is taken from where it was installed, so nobody asks a registry.
+# A directory with the provider as ddb-terraform(7) says.  It is taken from where it was installed, so nobody asks a registry.
 setup() {
 	local plugin
 	[ -z "$WHY_NOT" ] || skip "$WHY_NOT"
@@ -47,7 +47,7 @@ setup() {
 }
 
 write_provider() {
-	sed -n '/^provider "aws" {/,/^}/p' "$DDB_ROOT/man/ddb-up.1" | sed "s/:8000/:$DDB_PORT/" >provider.tf
+	page_examples ddb-terraform.7.md | sed -n '/^provider "aws" {/,/^}/p' | sed "s/:8000/:$DDB_PORT/" >provider.tf
 	run -0 grep -c ":$DDB_PORT" provider.tf
 	assert_output 4
 }
