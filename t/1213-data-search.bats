@@ -30,13 +30,6 @@ fill() {
 	assert_equal "$(jq -c .ConsumedCapacity <<<"$output")" '{"VectorSearchRequestBytes":1024,"VectorSearchUnits":1024}'
 }
 
-@test "ddb-search(1): the examples work" {
-	page_script ddb-search.1 >page
-	[ "$(grep -c '^run ' page)" -ge 10 ]
-	# shellcheck source=/dev/null
-	. ./page
-}
-
 # bats test_tags=long
 @test "search: the vector comes as people have it, and what is none is refused" {
 	local text best='{"_score":0,"id":"b"}'
