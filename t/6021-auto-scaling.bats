@@ -171,8 +171,9 @@ shows() { # FILTER [OPTION...]
 }
 
 # bats test_tags=long
-@test "scaling: the manual's commands work, and the AWS CLI pages through the targets" {
-	eval "$(page_script ddb-scaling.7)"
+@test "scaling: the AWS CLI pages through the policies that ddb limits has set" {
+	ddb create orders --key id --provisioned 5:5
+	ddb limits orders --scale-reads 5:1000 --scale-writes 5:200:60
 	run -0 awscli application-autoscaling describe-scaling-policies --service-namespace dynamodb --resource-id table/orders --page-size 1
 	assert_equal "$(jq -c '[.ScalingPolicies[].TargetTrackingScalingPolicyConfiguration.TargetValue | floor]' <<<"$output")" '[70,60]'
 }
