@@ -1,4 +1,4 @@
-# What ddb-cluster(7) tells its readers to type, word for word, on hosts that are network namespaces.
+# What ddb-cluster(7) and the pages of its commands tell their readers to type, word for word, on hosts that are network namespaces.
 load bash/helpers
 load bash/hosts
 
@@ -34,8 +34,7 @@ typed() { # HOST COMMAND
 
 # What the section of the page has in its displays.
 examples() { # SECTION
-	awk -v s=".Ss $1" '$0 == s { on = 1; next } /^\.S[sh]/ { on = 0 } /^\.Ed/ { show = 0 } on && show; /^\.Bd/ { show = 1 }' \
-		"$DDB_ROOT/man/ddb-cluster.7"
+	page_examples "${PAGE:-ddb-cluster.7.md}" "$1"
 }
 
 # Type the section's commands.  TOKEN is the last one that was printed.  Those with --new-cluster are typed on all hosts at once.
@@ -45,7 +44,9 @@ follow() { # SECTION
 		n=$((n + 1))
 		echo "# $line"
 		line=${line/TOKEN/${TOKEN:-}}
-		if [[ $line == *'$ ddb '@(init|token)* ]]; then
+		if [[ $line == *--foreground* ]]; then
+			typed "${line%%\$ *}" "${line#*\$ }" </dev/null >>"$TEMP/foreground.log" 2>&1 3>&- &
+		elif [[ $line == *'$ ddb '@(init *|token|token --*) ]]; then
 			TOKEN=$(typed "${line%%\$ *}" "${line#*\$ }" </dev/null) || return 1
 		elif [[ $line == *--new-cluster ]]; then
 			typed "${line%%\$ *}" "${line#*\$ }" </dev/null &
@@ -104,10 +105,10 @@ more_is_written() {
 @test "ddb-cluster(7): three commands make a cluster, and two make it whole when its first host has died under load" {
 	local writer host
 	expect_death '(hostd|supervisor) exit 7' # on the hosts that are removed
-	run -0 follow Start
+	run -0 follow 'Create the cluster'
 	assert_output --partial 'The data has one replica until hosts of 1 more zone have joined'
 	assert_output --partial 'all data has three replicas'
-	run -0 follow Use
+	run -0 follow 'Use the cluster'
 	assert_output --partial 'from b'
 	: >"$TEMP/acked"
 	keep_writing c 3>&- &
@@ -172,8 +173,8 @@ is_refused() { # HOST
 # bats test_tags=long,figure
 @test "ddb-cluster(7): a host restarts, one loses its disk, and a revoked key is refused on all" {
 	local host began
-	follow Start
-	follow Use
+	follow 'Create the cluster'
+	follow 'Use the cluster'
 	follow 'A host restarts'
 	cp "$TEMP/c/.ddb/cluster" "$TEMP/before"
 	run -0 follow 'A disk is lost'
@@ -198,7 +199,7 @@ is_refused() { # HOST
 @test "ddb-cluster(7): with a file written by hand, three hosts start, restart, lose a disk, and one gives way to a fourth" {
 	examples 'Start by hand' | grep -v '^[a-d]\$ ' >"$TEMP/a/.ddb/cluster"
 	follow 'Start by hand'
-	run -0 follow Use
+	run -0 follow 'Use the cluster'
 	assert_output --partial 'from b'
 	assert_output --partial 'router-3'
 	follow 'A host restarts'
@@ -227,4 +228,41 @@ is_refused() { # HOST
 	typed a 'ddb cert host 10.77.0.2 --out b && scp -r b 10.77.0.4:.ddb'
 	run -2 typed d 'ddb up'
 	assert_output --partial 'none of its addresses belongs to this host; see ddb-cluster(7)'
+}
+
+# bats test_tags=long
+@test "ddb-init(1), ddb-join(1), ddb-token(1) and ddb-address(1): a cluster is made, and its hosts move" {
+	local host pids=()
+	PAGE=ddb-init.1 follow DESCRIPTION
+	run -0 eval 'PAGE=ddb-join.1 follow DESCRIPTION'
+	assert_output --partial 'all data has three replicas'
+	PAGE=ddb-token.1 follow DESCRIPTION
+	run -5 typed d "ddb join $TOKEN --zone a"
+
+	on b ip addr add 10.77.0.12/24 dev eth0
+	PAGE=ddb-address.1 follow DESCRIPTION
+	wait_for grep -q '^node .* tls:10.77.0.12:7001 ' "$TEMP/a/.ddb/cluster"
+
+	for host in a b c; do
+		on "$host" ip addr add "10.88.0.${HOST_NUMBER[$host]}/24" dev eth0
+	done
+	PAGE=ddb-address.1 follow 'MOVING SEVERAL HOSTS'
+	for host in a b c; do
+		typed "$host" 'ddb up -d' 3>&- &
+		pids+=($!)
+	done
+	wait "${pids[@]}"
+	wait_for is_whole a
+	wait_for has_lines 3 '^node .* tls:10.88.0.' "$TEMP/a/.ddb/cluster"
+}
+
+has_lines() { # COUNT PATTERN FILE
+	[ "$(grep -c "$2" "$3")" -eq "$1" ]
+}
+
+# bats test_tags=long
+@test "ddb-init(1): three hosts with a shared secret make a cluster" {
+	export DDB_SECRET=0123456789abcdefghijklmnopqrstuvwxyz
+	PAGE=ddb-init.1 follow 'SHARED SECRETS'
+	wait_for is_whole c
 }
