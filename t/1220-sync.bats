@@ -446,8 +446,8 @@ load bash/sync_within
 	export HOME=$BATS_TEST_TMPDIR
 	ddb up -d --home "$HOME/.ddb" --port 0 3>&-
 	BACKGROUND=$(<"$HOME/.ddb/ddb.pid")
-	page_script ddb-migrate.7.md | sed 's/--cut-over$/& --settle 1/' >page
-	assert_equal "$(grep -c '^run ' page)" 8
+	page_examples ddb-migrate.7.md | sed -n 's/--cut-over$/& --settle 1/; s/^[$>] //p' >page
+	assert_equal "$(grep -c '^ddb sync ' page)" 8
 	run -1 grep -E 'amazonaws|-region' page # nothing may go to AWS
 	sed -i "/--back --once/i ddb del --home ~/.ddb stock 1" page
 	# shellcheck source=/dev/null

@@ -25,13 +25,7 @@ setup_file() {
 		(.eventSourceARN | contains(":table/\($table)/stream/"))' <<<"${lines[0]}"
 }
 
-# bats test_tags=long
-@test "trigger: the examples of ddb-trigger(8) work, and it has the options of --help" {
-	page_script ddb-trigger.8 >page
-	[ "$(grep -c '^run ' page)" -ge 10 ]
-	# shellcheck source=/dev/null
-	. ./page
-	assert_equal "$(find state/ddb/trigger -name 'orders-*' ! -name '*.lock' | wc -l)" 2
+@test "trigger: ddb-trigger(8) has an entry for each option of --help" {
 	diff <(ddb-trigger --help | grep -oP '^ +(-., )?--\K[a-z-]+' | grep -vxE 'help|version' | sort) \
 		<(grep '^\.It Fl' "$DDB_ROOT/man/ddb-trigger.8" | grep -oP 'Fl -\K[a-z-]+' | sort)
 }

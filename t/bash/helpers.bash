@@ -375,22 +375,6 @@ page_examples() { # PAGE [HEADING]
 	"$DDB_ROOT/t/examples" lines "$DDB_ROOT/man/$1" "${@:2}"
 }
 
-# The sessions of a page as a script, for a test that must prepare more than t/1090-examples.bats does.
-page_script() { # PAGE
-	"$DDB_ROOT/t/examples" sessions "$DDB_ROOT/man/$1"
-}
-
-# The output is what a page shows, in which "..." stands for any text.  Blanks at the ends of lines do not count.
-assert_shown() { # SHOWN OUTPUT
-	local pattern
-	pattern=$(sed 's/ *$//; s/[][\\*?()|@!+]/\\&/g; s/\.\.\./*/g' <<<"$1")
-	pattern=${pattern//$'\n*\n'/$'\n*'}
-	pattern=${pattern/%$'\n*'/*}
-	pattern=${pattern/#$'*\n'/*}
-	# shellcheck disable=SC2053 # it is a pattern
-	[[ $(sed 's/ *$//' <<<"$2") == $pattern ]] || fail "the page shows:"$'\n'"$1"$'\n'"but the output is:"$'\n'"$2"
-}
-
 # What `run` has just got from post is this refusal.
 refused() { # TYPE MESSAGE
 	assert_equal "$(jq -r '[(.__type | sub(".*#"; "")), .message] | join(": ")' <<<"$output")" "$1: $2"
