@@ -1,7 +1,7 @@
 /*
  * net_report: the state of a process's links, which are its ways to the processes that it dials over TCP.
  * The links are sampled once a second, and time is counted in samples.  So time in which this process stood still does
- * not count.  net_metrics prints the same; ddb-status(1) lists those metrics.
+ * not count.  net_metrics prints the same; ddb-monitoring(7) lists those metrics.
  */
 #ifndef COMMON_NET_NET_REPORT_H
 #define COMMON_NET_NET_REPORT_H
