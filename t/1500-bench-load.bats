@@ -303,7 +303,7 @@ says() {
 }
 
 # bats test_tags=long
-@test "large: a kept home is used again, and the page shows each target of the steps" {
+@test "large: a kept home is used again, and each target of the steps gets a verdict" {
 	local large=("$DDB_ROOT/t/bench/large" --items 4000 --rounds 1 --seconds 0.2 --json --dir "$TEMP/large")
 	run -0 --separate-stderr "${large[@]}" --keep --steps restart
 	[[ $stderr == *'loading 4,000 items'* ]]
@@ -312,8 +312,10 @@ says() {
 	assert_dir_exists "$TEMP/large/home-1x4000"
 	assert_dir_not_exists "$TEMP/large/home-1x1000"
 	printf '%s\n' '{"machine": {"version": "1", "busy": 0, "memory": 0}}' "$output" '{"took_s": 1}' >"$BATS_TEST_TMPDIR/large.jsonl"
+	run -0 jq -nr -L "$DDB_ROOT/t/bench" -f "$DDB_ROOT/t/bench/verdicts.jq" "$BATS_TEST_TMPDIR/large.jsonl"
+	assert_line --regexp '^\| large: size of a table of orders .* \| <= 0.7 \| 0\.[5-7][0-9] \| (PASS|FAIL) \|$'
+	assert_line --regexp '^\| large: rate of sustained overwrites .* \| >= 0.6 \| [0-9.]+ \| (PASS|FAIL) \|$'
+	assert_line --regexp '^\| large: requests that failed.* \| 0.00 \| PASS \|$'
 	run -0 jq -nr -L "$DDB_ROOT/t/bench" -f "$DDB_ROOT/t/bench/report.jq" "$BATS_TEST_TMPDIR/large.jsonl"
-	assert_line --regexp '^\| runs of orders .* \| <= 0.7 \| 0\.[5-7][0-9] \| (PASS|FAIL) \|$'
-	assert_line --regexp '^\| sustained overwrites .* \| >= 0.6 \| [0-9.]+ \| (PASS|FAIL) \|$'
-	assert_line --regexp '^\| requests that failed.* \| 0.00 \| PASS \|$'
+	assert_line --regexp '^- Sustained overwrites ran at [0-9]+ % '
 }

@@ -18,9 +18,27 @@ render() {
 }
 
 @test "make bench: a target is judged by the median of the ratios within rounds, and never passes unmeasured" {
-	run -0 render report <<<'{"ddb": [10, 60, 35], "model": [100, 100, 50]}'
-	assert_line '| strong gets of 1 KB / model | >= 0.55 | 0.60 | PASS |'
-	assert_line '| its empty home, MB | <= 10 | not measured | - |'
+	run -0 render verdicts <<<'{"ddb": [10, 60, 35], "model": [100, 100, 50]}'
+	assert_line '| reads: strong gets of 1 KB, rate of ddb / model | >= 0.55 | 0.60 | PASS |'
+	assert_line '| start: ddb-memory, size of an empty home, MB | <= 10 | not measured | - |'
+}
+
+@test "make bench: the page computes its sentences, and leaves out those whose figures were not measured" {
+	run -0 render report <<<'{"ddb": [50], "model": [900], "etcd": [100], "mongodb": [10]}'
+	assert_line --partial 'served 50 strong gets per second, which is 0.50 times the rate of the fastest other database (etcd).'
+	refute_output --partial 'Eventual gets of 1 KB ran'
+}
+
+@test "make bench: the verdicts are in the output and not on the page, and a missed target is no failure" {
+	mkdir -p "$BENCH_DIR/results"
+	cp "$DDB_ROOT"/t/bench/results/*.jsonl "$BENCH_DIR/results"
+	jq -nc '{machine: {version: "1", busy: 0, memory: 0}}, {line: "a backup      300 MB      target: at most 200  MISSED"}, {took_s: 1}' \
+		>"$BENCH_DIR/results/backup.jsonl"
+	run -0 bench --page --out "$BATS_TEST_TMPDIR/page.md"
+	assert_line '| backup: a backup, MB | <= 200 | 300 | FAIL |'
+	run -0 cat "$BATS_TEST_TMPDIR/page.md"
+	assert_line '| a backup | 300 MB |'
+	refute_output --regexp 'PASS|FAIL|MISSED|wanted|[Tt]arget'
 }
 
 @test "make bench --against: the version with the best median counts, and not the best of each round" {

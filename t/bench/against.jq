@@ -5,7 +5,7 @@ def wanted: 0.97;
 
 # {what, version, round, per_s} for each rate of each part.  The version of this tree is null.
 def all_rates: [to_entries[] | .key as $part | .value[] | select(.per_s or .ms) | (.system | split("@")) as [$system, $version]
-	| {what: ([$part, $system, (.op | if . == "create+wait" then "CreateTable until ACTIVE" else op_name end), (.size | values | size_name), (select(.busy_loops > 0) | "busy")] | join(", ")),
+	| {what: ([$part, $system, (.op | op_name), (.size | values | size_name), (select(.busy_loops > 0) | "busy")] | join(", ")),
 	   $version, round, per_s: (.per_s // 1000 / .ms)}];
 
 # The best version is chosen by its median.  The best of each round would count noise against this tree.
@@ -17,7 +17,7 @@ def compare($versions): where({version: null}) as $ours
 
 {} | parts
 | "# This tree against other versions", "",
-  "Requests a second, as medians over the rounds. A ratio is the median of those within each round, against the best other version.",
+  "Requests per second, as medians over the rounds. A ratio is the median of those within each round, against the best other version.",
   (all_rates | in_order(.version) as $versions
 	| table(["", "this tree", $versions[], "ratio", "over the rounds", ">= \(wanted)"];
 		in_order(.what)[] as $what | where({$what}) | compare($versions))),

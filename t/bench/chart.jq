@@ -2,7 +2,7 @@
 # A panel has ddb, each replicated peer, and the fastest of the other peers.
 include "figures";
 
-def replicated: {ddb: "ddb", etcd: "etcd, by JSON", mongodb: "MongoDB"};
+def replicated: {ddb: "ddb", etcd: "etcd (JSON)", mongodb: "MongoDB"};
 def single: {"dynoxide-memory": "Dynoxide", "dynalite-memory": "dynalite"};
 
 # In pixels.
@@ -17,7 +17,7 @@ def bars($names; $class): [group_by(.system)[] | .[0].system as $system | select
 	| {name: $names[$system], class: (if $system == "ddb" then "ours" else $class end), rate: (map(.per_s) | median)}];
 
 def panels: [("put", "get", "eventual") as $op | map(select(.op == $op and .per_s > 0)) | group_by(.size)[]
-	| {title: "\({put: "Puts", get: "Strong gets", eventual: "Eventual gets"}[$op]) of \(.[0].size | size_name)",
+	| {title: "\({put: "Puts", get: "Strongly consistent gets", eventual: "Eventually consistent gets"}[$op]) of \(.[0].size | size_name)",
 	   bars: (bars(replicated; "replicated") + [bars(single; "single") | max_by(.rate) | values] | sort_by(-.rate))}];
 
 def three_digits: pow(10; (log10 | floor) - 2) as $unit | . / $unit | round * $unit | count;
@@ -30,8 +30,8 @@ def panel($x; $y): .bars[0].rate as $most
 		| (.name | text($x; $line; "plain")), box($x + name_width; $line; $width; .class),
 		  (.rate | three_digits | text($x + name_width + $width + 6; $line; "plain")));
 
-def legend: ([0, "ours", "ddb: three synced replicas"], [220, "replicated", "a peer with three synced replicas"],
-	[485, "single", "the fastest peer with one copy, in memory"]) as [$x, $class, $what]
+def legend: ([0, "ours", "ddb: three synced replicas"], [220, "replicated", "others with three synced replicas"],
+	[485, "single", "the fastest single-copy server, in memory"]) as [$x, $class, $what]
 	| box(margin + $x; 58; 15; $class), ($what | text(margin + $x + 21; 58; "note"));
 
 {} | parts | [.reads, .writes | values] | .[0][0].machine as $machine | all(is_quiet) as $quiet | add // [] | panels
@@ -42,7 +42,7 @@ def legend: ([0, "ours", "ddb: three synced replicas"], [220, "replicated", "a p
   ".ours{fill:#2f81f7}.replicated{fill:#d9822b}.single{fill:#8b949e}",
   "@media(prefers-color-scheme:dark){text{fill:#e6edf3}.page{fill:#0d1117}.note{fill:#9ba4ae}}</style>",
   "<rect class=\"page\" width=\"100%\" height=\"100%\"/>",
-  ("Requests a second on \($machine.cores) cores, with \($machine.connections) connections\(if $quiet then "" else "; the machine was not quiet" end)"
+  ("Requests per second on \($machine.cores) cores, with \($machine.connections) connections\(if $quiet then "" else "; the machine was not quiet" end)"
 	| text(margin; 30; "title")),
   legend,
   (to_entries[] | .key as $i | .value | panel(margin + $i % 2 * panel_width; top + ($i / 2 | floor) * $panel_height)),

@@ -7,10 +7,11 @@ def totals: map(.by | add);
 
 . as $lines
 | def cells($kind; $build): $lines | map(select(.kind == $kind and .build == $build));
-  "## Thousands of instructions a request", "",
-  "Version \($version), counted by callgrind in user mode, less idle work: the median of \($how) connection(s).",
-  "Items have 1 KB.  A transaction has a token and puts two items.", "",
-  (["", "all", "over the rounds", "by process", (select($against != "") | "ratio, wanted <= \($most)")]
+  "## Instructions per request", "",
+  "Instruction counts depend less on the machine and its load than times do, so they are the better way to compare kinds of request or versions of ddb.", "",
+  "The figures are thousands of instructions in user mode, which callgrind counted for version \($version). The work of an idle cluster is subtracted.",
+  "Each figure is the median of \($how) connection(s). Items have 1 KB. A transaction has an idempotency token, and puts two items.", "",
+  (["Request", "All processes", "Range over the rounds", "By process", (select($against != "") | "ratio, wanted <= \($most)")]
 	| row, "|---|--:|" + "---|" * (length - 2)),
   (("put", "get", "transaction") as $kind | ("ours", "theirs") as $build | cells($kind; $build) | select(length > 0) | . as $cells
 	| [$kind + if $build == "theirs" then ", \($against)" else "" end, (totals | median | thousands),

@@ -43,7 +43,7 @@ def rocksdb(b: Bench) -> None:
     counts: list[int] = []
     with b.scratch("rocksdb") as db:
         db_bench("filluniquerandom,flush,waitforcompaction", "--disable_wal")
-        b.report.figure("files / the items' size", data_bytes(db) / (b.items * ITEM_BYTES))
+        b.report.figure("size on disk / size of the items", data_bytes(db) / (b.items * ITEM_BYTES))
         cache(db)
         b.note_rate("RocksDB: gets in the page cache", db_bench("readrandom", "--threads=1", *timed(b.rounds * b.seconds))[0])
         with evicting(db):
@@ -51,11 +51,11 @@ def rocksdb(b: Bench) -> None:
             rate, read, _ = db_bench("readrandom", f"--threads={FIO_DEPTH}", *timed(b.rounds * b.seconds))
             share = (device_reads(db) - before) / counts[-1]
         b.note_rate("RocksDB: gets not cached", rate)
-        b.report.figure("  reads of the disk for 100 gets", 100 * share)
-        b.report.figure("  KB read for a get", read / 1024)
+        b.report.figure("  disk reads per 100 gets", 100 * share)
+        b.report.figure("  KB read per get", read / 1024)
         rate, _, written = db_bench("overwrite", *timed(b.sustained / 2))
         b.note_rate("RocksDB: overwrites", rate)
-        b.report.figure("  bytes written for a byte", written / ITEM_BYTES)
+        b.report.figure("  bytes written to files per byte overwritten", written / ITEM_BYTES)
 
 
 def order_runs(b: Bench) -> None:
@@ -73,7 +73,7 @@ def order_runs(b: Bench) -> None:
             cluster.flush()
             wait_for("the table has all orders", lambda: partitions_sum("items") == count, 120)
             size = partitions_sum("bytes")
-        b.report.figure(f"{count:,} orders: bytes of an item", size / count)
+        b.report.figure(f"{count:,} orders: bytes per item", size / count)
         b.report.judge("orders", data_bytes(cluster.home) / size)
 
 
@@ -88,9 +88,9 @@ def queue(b: Bench) -> None:
             jobs.delete(deletes)
             after, longest = jobs.poll_head(deletes, b.seconds)
         b.report.figure(f"head of a queue of {deletes:,} jobs, ms", before)
-        b.report.figure("  after their deletion", after)
-        b.report.figure("  the longest then", longest)
-        b.report.judge(f"queue {place}", after / before, f"head of a queue after {deletes:,} deletes / before")
+        b.report.figure("  after the jobs are deleted, ms", after)
+        b.report.figure("  slowest read after the jobs are deleted, ms", longest)
+        b.report.judge(f"queue {place}", after / before, f"time to read the head of a queue after {deletes:,} deletes / before")
 
 
 def simulation(b: Bench) -> None:
@@ -100,5 +100,5 @@ def simulation(b: Bench) -> None:
     if "1024" not in found:
         raise Failure(f"{SIMULATION} has printed no figure for 1024 GB")
     for gb, written in found.items():
-        b.report.figure(f"{gb} GB: bytes written for a byte", float(written))
+        b.report.figure(f"{gb} GB: bytes written to files per byte overwritten", float(written))
     b.report.judge("simulated", float(found["1024"]))

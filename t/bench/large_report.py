@@ -23,22 +23,22 @@ class Target:
 
 
 TARGETS = {
-    "cached": Target("cached", "gets in the page cache / a small table's", ">=", 0.7),
-    "cold": Target("cold", "gets not cached / the lesser of that rate and fio's at 32", ">=", 0.5),
-    "cold bytes": Target("cold", "KB read for a get that reads the disk", "<=", 16),
-    "slow": Target("slow", "gets on a disk of 1 ms a read: 64 connections / one", ">=", 20),
-    "leaders": Target("leaders", "changes of leader on that disk, three replicas", "<=", 0),
+    "cached": Target("cached", "rate of gets from the page cache / rate on a small table", ">=", 0.7),
+    "cold": Target("cold", "rate of gets from disk / the lower of the rate from the page cache and fio's rate", ">=", 0.5),
+    "cold bytes": Target("cold", "KB read per get that reads the disk", "<=", 16),
+    "slow": Target("slow", "rate of gets on the slow disk with 64 connections / with one", ">=", 20),
+    "leaders": Target("leaders", "elections on the slow disk, with three replicas", "<=", 0),
     **{f"{replicas} {neighbour}": Target(step, f"{name}: p99 of quiet {neighbour} / beside a cached flood", "<=", 2)
        for replicas, step, name in ((1, "quiet", "one replica"), (3, "quiet-three", "three replicas")) for neighbour in NEIGHBOURS},
-    **{f"queue {place}": Target("queue", f"head of a queue after {name} deletes / before", "<=", 2)
+    **{f"queue {place}": Target("queue", f"time to read the head of a queue after {name} deletes / before", "<=", 2)
        for place, name in enumerate(("the fewest", "more", "the most"))},
-    "orders": Target("orders", "runs of orders / the items' size", "<=", 0.7),
-    "overwrites": Target("overwrites", "sustained overwrites / a small table's", ">=", 0.6),
-    "written": Target("overwrites", "bytes written for a byte of these", "<=", 8),
-    "simulated": Target("simulation", "the same, simulated at 1 TB", "<=", 15),
-    **{f"{operation} {measure}": Target(step, f"{operation}: {measure} with {SIZES_APART} times the items / before", "<=", GROWTH_MAX)
+    "orders": Target("orders", "size of a table of orders on disk / size of its items", "<=", 0.7),
+    "overwrites": Target("overwrites", "rate of sustained overwrites / rate on a small table", ">=", 0.6),
+    "written": Target("overwrites", "bytes written to files per byte overwritten", "<=", 8),
+    "simulated": Target("simulation", "bytes written to files per byte overwritten, simulated at 1 TB", "<=", 15),
+    **{f"{operation} {measure}": Target(step, f"{operation}: {measure} with {SIZES_APART} times the items / with the smaller table", "<=", GROWTH_MAX)
        for operation, step in OPERATIONS.items() for measure in ("time", "peak memory")},
-    "failed": Target("", "requests that failed, those of floods of large writers apart", "<=", 0),
+    "failed": Target("", "requests that failed, not counting those of the large writers", "<=", 0),
 }
 
 

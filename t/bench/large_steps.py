@@ -47,9 +47,9 @@ class Bench:
 
     def note_rate(self, name: str, rate: float) -> None:
         self.rates[name] = rate
-        self.report.figure(f"{name} a second", rate)
+        self.report.figure(f"{name}, per second", rate)
         if f"RocksDB: {name}" in self.rates:
-            self.report.figure("  / RocksDB's", rate / self.rates[f"RocksDB: {name}"])
+            self.report.figure("  as a fraction of RocksDB's rate", rate / self.rates[f"RocksDB: {name}"])
 
     @contextlib.contextmanager
     def scratch(self, name: str) -> Iterator[Path]:
@@ -98,9 +98,9 @@ def measure_gets(b: Bench, cluster: Cluster, table: Table, *options: object) -> 
 def note_gets(b: Bench, name: str, turns: list[Gets]) -> None:
     b.note_rate(name, median(t.rate for t in turns))
     b.report.figure("  p99, ms", median(t.p99_ms for t in turns))
-    b.report.figure("  reads of the disk for 100 gets", 100 * median(t.disk_reads for t in turns))
-    b.report.figure("  CPU us for a get: nodes", median(t.node_cpu_us for t in turns))
-    b.report.figure("  CPU us for a get: eviction", median(t.harness_cpu_us for t in turns))
+    b.report.figure("  disk reads per 100 gets", 100 * median(t.disk_reads for t in turns))
+    b.report.figure("  CPU time of the nodes per get, microseconds", median(t.node_cpu_us for t in turns))
+    b.report.figure("  CPU time of the benchmark's eviction per get, microseconds", median(t.harness_cpu_us for t in turns))
 
 
 def check_cold(turns: list[Gets]) -> None:
@@ -136,14 +136,14 @@ def cold(b: Bench, cluster: Cluster, table: Table) -> None:
             cache(cluster.home)
             warm_up(b, cluster, table)
             b.note_rate("gets in the page cache", median(b.rate(cluster, table, *GETS) for _ in range(b.rounds)))
-        b.report.figure("fio, one read at a time: reads a second", fio_rate(cluster.home, 1, b.seconds))
+        b.report.figure("fio, one read at a time: reads per second", fio_rate(cluster.home, 1, b.seconds))
         with evicting(cluster.home):
             warm_up(b, cluster, table)
-            b.report.figure("gets not cached, one connection: a second", b.rate(cluster, table, *GETS, "--connections", 1))
+            b.report.figure("gets not cached, one connection, per second", b.rate(cluster, table, *GETS, "--connections", 1))
             for _ in range(b.rounds):
                 disk.append(fio_rate(cluster.home, FIO_DEPTH, b.seconds))
                 turns.append(measure_gets(b, cluster, table))
-    b.report.figure(f"fio, {FIO_DEPTH} at once: reads a second", median(disk))
+    b.report.figure(f"fio, {FIO_DEPTH} at once: reads per second", median(disk))
     note_gets(b, "gets not cached", turns)
     check_cold(turns)
     b.report.judge("cold", median_ratio([t.rate for t in turns], [min(rate, b.rates["gets in the page cache"]) for rate in disk]))
@@ -163,7 +163,7 @@ def on_slow_disk(b: Bench, cluster: Cluster, table: Table) -> Iterator[Cluster]:
 def slow(b: Bench, cluster: Cluster, table: Table) -> None:
     with on_slow_disk(b, cluster, table) as copy, evicting(copy.home):
         for depth in (1, SLOW_CONNECTIONS):
-            b.report.figure(f"fio, {depth} at once: reads a second", fio_rate(copy.home, depth, b.seconds))
+            b.report.figure(f"fio, {depth} at once: reads per second", fio_rate(copy.home, depth, b.seconds))
         warm_up(b, copy, table)
         turns = [[measure_gets(b, copy, table, "--connections", n) for n in (1, SLOW_CONNECTIONS)] for _ in range(b.rounds)]
     note_gets(b, "one connection: gets", [one for one, _ in turns])
@@ -202,7 +202,7 @@ def quiet_round(b: Bench, cluster: Cluster, table: Table) -> dict[str, float]:
     def beside_flood(neighbour: str, flooded: Table, options: tuple[object, ...], *kinds: str) -> None:
         with cluster.flooding(flooded, *options) as flood:
             measure(neighbour, *kinds)
-        figures[f"{neighbour}: requests a second"] = flood["throughput"]
+        figures[f"{neighbour}: requests per second"] = flood["throughput"]
         if flooded == WIDE:
             figures[f"{neighbour}: requests that failed"] = failures(flood)
         else:
@@ -215,9 +215,9 @@ def quiet_round(b: Bench, cluster: Cluster, table: Table) -> dict[str, float]:
         began, before = time.monotonic(), cluster.node_io("read_bytes")
         with cluster.scanning(table, SCAN_SEGMENTS):
             measure("a cold scan", "gets")
-        figures["a cold scan: MB of the disk a second"] = (cluster.node_io("read_bytes") - before) / MB / (time.monotonic() - began)
+        figures["a cold scan: MB read from disk per second"] = (cluster.node_io("read_bytes") - before) / MB / (time.monotonic() - began)
     # A virtual disk takes CPU from the machine.  This shows what the same reads cost when ddb has no part in them.
-    with contextlib.suppress(Unavailable), fio_reading(cluster.home, FIO_DEPTH, figures["cold gets: requests a second"]):
+    with contextlib.suppress(Unavailable), fio_reading(cluster.home, FIO_DEPTH, figures["cold gets: requests per second"]):
         beside_flood("a cached flood and fio", SMALL, gets, "gets")
     beside_flood("large writers", WIDE, (*PUTS, "--connections", WIDE_WRITERS), "gets", "puts")
     return figures
@@ -255,17 +255,17 @@ def overwrites(b: Bench, cluster: Cluster, table: Table) -> None:
     with cluster:
         cluster.settle()
         with repeating(lambda over: sizes.append(data_bytes(cluster.home)) if not over.wait(1) else None):
-            b.report.figure("overwrites a second, first half", b.rate(cluster, table, *PUTS, seconds=b.sustained / 2))
+            b.report.figure("overwrites in the first half, per second", b.rate(cluster, table, *PUTS, seconds=b.sustained / 2))
             before = cluster.node_io("wchar")  # not write_bytes, for the reason that t/bench/million.bash gives
             result = b.measure(cluster, table, *PUTS, seconds=b.sustained / 2)
             written = cluster.node_io("wchar") - before
     few = (few + small_rate()) / 2
     b.note_rate("overwrites", result["throughput"])
     b.report.figure("  p99, ms", result["p99_us"] / 1000)
-    b.report.figure("  the longest, ms", result["max_us"] / 1000)
-    b.report.figure("  in the second half, for 100 items", 100 * result["requests"] / table.items)
-    b.report.figure("  largest size of the runs / the items' size", max([*sizes, data_bytes(cluster.home)]) / (table.items * ITEM_BYTES))
-    b.report.figure("overwrites of a small table a second", few)
+    b.report.figure("  slowest request, ms", result["max_us"] / 1000)
+    b.report.figure("  overwrites in the second half per 100 items of the table", 100 * result["requests"] / table.items)
+    b.report.figure("  largest size on disk / size of the items", max([*sizes, data_bytes(cluster.home)]) / (table.items * ITEM_BYTES))
+    b.report.figure("overwrites of a small table, per second", few)
     b.report.judge("overwrites", result["throughput"] / few)
     b.report.judge("written", written / (result["requests"] * ITEM_BYTES))
 
@@ -283,7 +283,7 @@ def operation(b: Bench, name: str, cluster: Cluster, table: Table) -> Iterator[N
     largest = max(others, key=lambda program: others[program])
     b.report.figure(f"{name}, {table.items:,} items: seconds", effort.seconds)
     b.report.figure("  peak memory of a node, MB", effort.peak_mb["ddb-node"])
-    b.report.figure(f"  of the largest other process, {largest}, MB", others[largest])
+    b.report.figure(f"  peak memory of the largest other process, {largest}, MB", others[largest])
     if table.items < b.items:
         b.efforts[name] = effort
     elif name in b.efforts:
@@ -349,4 +349,4 @@ def replace_node(b: Bench, cluster: Cluster, table: Table) -> None:
     with contextlib.ExitStack() as stack, operation(b, "replacing a node", cluster, table):
         stack.enter_context(cluster)
         wait_for("node c has all its replicas again", lambda: is_complete(cluster, lost))
-    b.report.figure("  its runs / another node's", data_bytes(cluster.home / "node-c") / data_bytes(cluster.home / "node-a"))
+    b.report.figure("  size on disk of the new node / of another node", data_bytes(cluster.home / "node-c") / data_bytes(cluster.home / "node-a"))
