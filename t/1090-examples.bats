@@ -54,10 +54,12 @@ load bash/examples
 	run_examples man/ddb-backup.1
 }
 
+# bats test_tags=long
 @test "examples: ddb-backups(7)" {
 	run_examples man/ddb-backups.7.md
 }
 
+# bats test_tags=long
 @test "examples: ddb-bench(1)" {
 	run_examples man/ddb-bench.1
 }
@@ -90,6 +92,7 @@ load bash/examples
 	run_examples man/ddb-du.1
 }
 
+# bats test_tags=long
 @test "examples: ddb-encrypt(1)" {
 	run_examples man/ddb-encrypt.1
 }
@@ -142,6 +145,7 @@ load bash/examples
 	run_examples man/ddb-key.1
 }
 
+# bats test_tags=long
 @test "examples: ddb-kit(1)" {
 	run_examples man/ddb-kit.1
 }
@@ -174,6 +178,7 @@ load bash/examples
 	run_examples man/ddb-node.8
 }
 
+# bats test_tags=long
 @test "examples: ddb-nodes(1)" {
 	run_examples man/ddb-nodes.1
 }
@@ -190,18 +195,22 @@ load bash/examples
 	run_examples man/ddb-region.1
 }
 
+# bats test_tags=long
 @test "examples: ddb-regions(7)" {
 	run_examples man/ddb-regions.7.md
 }
 
+# bats test_tags=long
 @test "examples: ddb-relay(8)" {
 	run_examples man/ddb-relay.8
 }
 
+# bats test_tags=long
 @test "examples: ddb-replica(1)" {
 	run_examples man/ddb-replica.1
 }
 
+# bats test_tags=long
 @test "examples: ddb-rescue(1)" {
 	run_examples man/ddb-rescue.1
 }
@@ -218,10 +227,12 @@ load bash/examples
 	run_examples man/ddb-run.1
 }
 
+# bats test_tags=long
 @test "examples: ddb-scaling(7)" {
 	run_examples man/ddb-scaling.7.md
 }
 
+# bats test_tags=long
 @test "examples: ddb-scrub(8)" {
 	run_examples man/ddb-scrub.8
 }
@@ -246,6 +257,7 @@ load bash/examples
 	run_examples man/ddb-store.5
 }
 
+# bats test_tags=long
 @test "examples: ddb-sync(1)" {
 	run_examples man/ddb-sync.1
 }
@@ -254,6 +266,7 @@ load bash/examples
 	run_examples man/ddb-tables.1
 }
 
+# bats test_tags=long
 @test "examples: ddb-tail(1)" {
 	run_examples man/ddb-tail.1
 }
@@ -270,10 +283,12 @@ load bash/examples
 	run_examples man/ddb-testing.7.md
 }
 
+# bats test_tags=long
 @test "examples: ddb-timelines(7)" {
 	run_examples man/ddb-timelines.7.md
 }
 
+# bats test_tags=long
 @test "examples: ddb-top(1)" {
 	run_examples man/ddb-top.1
 }
@@ -290,10 +305,12 @@ load bash/examples
 	run_examples man/ddb-transact.1
 }
 
+# bats test_tags=long
 @test "examples: ddb-trigger(8)" {
 	run_examples man/ddb-trigger.8
 }
 
+# bats test_tags=long
 @test "examples: ddb-up(1)" {
 	run_examples man/ddb-up.1
 }
