@@ -28,7 +28,7 @@ small_tree() {
 		int main(int argc, char **argv)
 		{
 			static const struct opt opts[] = { OPT_END };
-			static const struct opt_usage usage = { "prog", NULL, "does nothing", opts, 0, 0, false };
+			static const struct opt_usage usage = { .program = "prog", .what = "does nothing", .opts = opts };
 
 			log_open("prog");
 			opt_parse(&usage, argc, argv);
@@ -76,6 +76,7 @@ small_tree() {
 		[[ ! $p =~ ^ddb-(up|admin|sync|bench|web)$ ]] || continue # t/1101-env.bats checks the pages of their commands
 		{
 			"$p" --help
+			[ "$p" != ddb ] || ddb help
 			# Commands have options of their own.
 			grep -oE '\bCm [a-z][a-z0-9-]*' "$page" | sort -u | while read -r _ c; do
 				"$p" "$c" --help 2>/dev/null || :

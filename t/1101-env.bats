@@ -149,7 +149,7 @@ in_shell() { # SHELL TEXT
 	run -0 ddb help
 	help=$output
 	assert_line --regexp '^  up +run a cluster'
-	assert_equal "$(ddb --help)" "$help"
+	assert_equal "$(ddb help help)" "$help"
 	commands=$(awk '/^Commands/ { on = 1; next } on && /^ / { print $1 }' <<<"$help" | grep .)
 	for c in $commands; do
 		run -0 ddb help "$c"
@@ -157,6 +157,22 @@ in_shell() { # SHELL TEXT
 		assert_equal "$(ddb "$c" --help)" "$output"
 		run -2 ddb "$c" --no-such-option
 	done
+}
+
+@test "ddb: --help shows the common commands on one screen, and points to ddb help" {
+	run -0 ddb --help
+	assert_equal "$(ddb -h)" "$output"
+	assert [ "$(wc -l <<<"$output")" -lt 24 ]
+	assert [ "$(wc -L <<<"$output")" -lt 80 ]
+	assert_output --partial '`ddb help` lists all commands'
+	commands=$(grep -oP '^  \K[a-z]+(, [a-z]+)*' <<<"$output" | tr -d ,)
+	assert [ "$(wc -w <<<"$commands")" -ge 20 ]
+	ddb help >"$TEMP/all"
+	for c in $commands; do
+		assert_file_contains "$TEMP/all" "^  $c "
+	done
+	# The completion takes the global options from here.
+	assert_equal "$(grep -oE -- '--[a-z]+' <<<"$output" | sort -u)" "$(sed '/^Commands/,$d' "$TEMP/all" | grep -oE -- '--[a-z]+' | sort -u)"
 }
 
 @test "ddb: help groups the commands by task, in DynamoDB's words" {

@@ -101,11 +101,11 @@ answering() { # ANSWER COMMAND...
 	run -2 ddb version 2
 }
 
-@test "the first example of --help works, and the other programs that it names exist" {
-	run -0 sh -ec "$(ddb --help | grep '^  ddb ' | grep -v 'ddb up')"
+@test "the first example of --help works, and the other programs that ddb help names exist" {
+	run -0 sh -ec "$(ddb --help | sed -n '/^example: /,/^$/p' | cut -c 10- | grep -v 'ddb up')"
 	assert_output '{"song":"Help","year":1965}'
 	for program in archive scrub trigger; do
-		ddb --help | grep -q "\`ddb $program\`"
+		ddb help | grep -q "\`ddb $program\`"
 		ddb $program --version
 	done
 }

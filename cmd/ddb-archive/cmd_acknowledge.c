@@ -69,7 +69,8 @@ int cmd_acknowledge(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb-archive acknowledge",
 		.operands = "[TABLE...]",
-		.what = "accept gaps, damage and failed backups, so that `ddb status` no longer fails",
+		.what = "acknowledge gaps, damage and failed backups, so that `ddb status` stops failing",
+		.example = "ddb-archive acknowledge music",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -57,16 +57,17 @@ int cmd_adopt(int argc, char **argv)
 	struct archive_options o = { .home = NULL };
 	struct adopt_options how = { .cluster = NULL };
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
-		CLUSTERS_OPT(&how.cluster),
 		OPT_FLAG(0, "rescued", NULL, &how.rescued),
 		OPT_FLAG(0, "forked", NULL, &how.forked),
 		OPT_FLAG(0, "only-fence", NULL, &how.only_fence),
+		CLUSTERS_OPT(&how.cluster),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive adopt",
-		.what = "inherit the backups and earlier times of a lost cluster",
+		.what = "make a lost cluster's backups and restore points available in this one",
+		.example = "ddb-archive adopt --repo dir:lost-archive",
 		.opts = opts,
 	};
 	struct archive a;
@@ -127,14 +128,15 @@ int cmd_take_over(int argc, char **argv)
 	const char *cluster = NULL;
 	bool force = false;
 	const struct opt opts[] = {
+		OPT_STR(0, "cluster", "ID", "ID of the archive's directory, as `ddb status` shows it", &cluster),
+		OPT_FLAG(0, "force", "do not check whether the current owner is still running", &force),
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "cluster", "ID", "id of the archive's folder, as `ddb status` names it", &cluster),
-		OPT_FLAG(0, "force", "do not watch whether its owner still runs", &force),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive take-over",
-		.what = "become the owner of an inherited or disputed archive",
+		.what = "take ownership of an archive that another cluster has written to",
+		.example = "ddb-archive take-over --cluster ID",
 		.opts = opts,
 	};
 	struct archive a;

@@ -14,6 +14,7 @@ int cmd_agent(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb-archive agent",
 		.what = "archive continuously, and serve the API's backups and restores",
+		.example = "ddb-archive agent --home /var/lib/ddb",
 		.opts = opts,
 	};
 

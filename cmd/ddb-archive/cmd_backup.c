@@ -343,19 +343,20 @@ int cmd_backup(int argc, char **argv)
 	const char *name = NULL, *wanted = NULL, *give_up = NULL;
 	bool time_only = false, abandon = false, final = false;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
-		OPT_LAST(0, "name", "NAME", "name of the backup (the table's name)", &name),
+		OPT_LAST(0, "name", "NAME", "name of the backup (default: the table's name)", &name),
 		OPT_STR(0, "record", "ID", "resume this backup", &wanted),
-		OPT_FLAG(0, "abandon", "let the table be dropped despite its pending backups and exports", &abandon),
+		OPT_FLAG(0, "abandon", "allow the table to be dropped despite pending backups and exports", &abandon),
 		OPT_LAST(0, "give-up", "WHY", NULL, &give_up),
 		OPT_FLAG(0, "fix-time", NULL, &time_only),
 		OPT_FLAG(0, "final", NULL, &final),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive backup",
 		.operands = "TABLE",
 		.what = "create an on-demand backup of a table, and print its id",
+		.example = "ddb-archive backup music --name before-cleanup",
 		.opts = opts,
 		.operands_max = 1,
 	};

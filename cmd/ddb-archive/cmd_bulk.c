@@ -8,9 +8,9 @@ int cmd_bulk(int argc, char **argv)
 	struct archive_options o = { .home = NULL };
 	const char *id = NULL, *give_up = NULL;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
 		OPT_STR(0, "record", "ID", "the last part of the bulk put's ARN", &id),
 		OPT_LAST(0, "give-up", "WHY", NULL, &give_up),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {

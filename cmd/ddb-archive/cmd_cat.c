@@ -139,17 +139,18 @@ int cmd_cat(int argc, char **argv)
 	const char *from = NULL, *to = NULL, *cluster = NULL;
 	struct archive a;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
-		CLUSTERS_OPT(&cluster),
 		OPT_STR(0, "from-time", "TIME", "omit writes before TIME", &from),
 		OPT_STR(0, "to-time", "TIME", "omit writes after TIME", &to),
 		OPT_FLAG('j', "json", "print whole log entries, one JSON object per line", &c.json),
+		CLUSTERS_OPT(&cluster),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive cat",
 		.operands = "TABLE",
 		.what = "print the archived writes of a table",
+		.example = "ddb-archive cat music --from-time '1 hour ago'",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

@@ -106,15 +106,17 @@ int cmd_drill(int argc, char **argv)
 	struct cron_options when = { .jitter_ms = 0 };
 	struct drill d = { .cron.lock = -1 };
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
+		OPT_U64(0, "seed", "N", "repeat the random choices of the run that printed this seed", &d.seed, 0,
+		        UINT64_MAX),
 		CRON_OPTS(when),
-		OPT_U64(0, "seed", "N", "repeat the choice of the run that printed this seed", &d.seed, 0, UINT64_MAX),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive drill",
 		.operands = "[TABLE...]",
 		.what = "test a restore of a random table to a random time",
+		.example = "ddb-archive drill music --verbose",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -109,25 +109,27 @@ int cmd_export(int argc, char **argv)
 	const char *wanted = NULL, *give_up = NULL;
 	bool time_only = false;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
 		OPT_STR(0, "bucket", "NAME", "destination: a bucket at the archive's endpoint, or HOME/buckets/NAME",
 		        &q.bucket),
-		OPT_STR(0, "prefix", "PREFIX", "prefix of the files' names", &q.prefix),
-		OPT_STR(0, "to-time", "TIME", "export the table as of TIME, such as \"10 minutes ago\" (now)",
+		OPT_STR(0, "prefix", "PREFIX", "prefix for the names of the exported files", &q.prefix),
+		OPT_STR(0, "to-time", "TIME", "export the table as of TIME, such as \"10 minutes ago\" (default: now)",
 		        &q.to_text),
 		OPT_STR(0, "incremental-from", "TIME", "export only the changes since TIME", &q.from_text),
 		HISTORY_INEXACT_OPT(&q.inexact),
-		OPT_CHOICE(0, "view", "VIEW", "for changes: NEW_AND_OLD_IMAGES or NEW_IMAGE", &q.view, views),
+		OPT_CHOICE(0, "view", "VIEW", "for an incremental export: NEW_AND_OLD_IMAGES or NEW_IMAGE", &q.view,
+		           views),
 		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON or ION", &q.format, formats),
 		OPT_STR(0, "record", "ID", "resume this export, or give a new one this id", &wanted),
 		OPT_LAST(0, "give-up", "WHY", NULL, &give_up),
 		OPT_FLAG(0, "fix-time", NULL, &time_only),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive export",
 		.operands = "[TABLE]",
 		.what = "export a table to a bucket, in DynamoDB's format",
+		.example = "ddb-archive export music --bucket exports --prefix today",
 		.opts = opts,
 		.operands_max = 1,
 	};

@@ -186,6 +186,7 @@ int cmd_flush(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb-archive flush",
 		.what = "archive the last writes before the cluster stops",
+		.example = "ddb-archive flush",
 		.opts = opts,
 	};
 	struct archive a;

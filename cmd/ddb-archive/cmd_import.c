@@ -91,26 +91,28 @@ int cmd_import(int argc, char **argv)
 	struct import_args q = { .definition = NULL };
 	const char *wanted = NULL, *give_up = NULL;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
 		OPT_STR(0, "bucket", "NAME", "source: a bucket at the archive's endpoint, or HOME/buckets/NAME",
 		        &q.bucket),
 		OPT_STR(0, "prefix", "PREFIX", "import only files with this prefix", &q.prefix),
-		OPT_STR(0, "table", "FILE",
-		        "the new table's description in JSON, as `aws dynamodb create-table` takes it", &q.definition),
+		OPT_STR(0, "table", "FILE", "definition of the new table, in the JSON of `aws dynamodb create-table`",
+		        &q.definition),
 		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON, ION or CSV", &q.format, input_formats),
 		OPT_CHOICE(0, "compression", "NAME", "GZIP, ZSTD or NONE; ignored, because it is detected",
 		           &q.compression, compressions),
-		OPT_LAST(0, "delimiter", "CHAR", "delimiter of CSV (,)", &q.delimiter),
-		OPT_STR(0, "header", "NAMES", "column names of CSV, separated by commas (the first row)", &q.headers),
+		OPT_LAST(0, "delimiter", "CHAR", "CSV delimiter (default: a comma)", &q.delimiter),
+		OPT_STR(0, "header", "NAMES", "CSV column names, separated by commas (default: the first row)",
+		        &q.headers),
 		OPT_LAST(0, "encoding", "NAME", "character encoding, such as cp1252; UTF-8 and UTF-16 are detected",
 		         &q.encoding),
 		OPT_STR(0, "record", "ID", "resume this import, or give a new one this id", &wanted),
 		OPT_LAST(0, "give-up", "WHY", NULL, &give_up),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive import",
 		.what = "import files from a bucket into a new table",
+		.example = "ddb-archive import --bucket imports --table table.json",
 		.opts = opts,
 	};
 	bool whole;

@@ -358,17 +358,18 @@ int cmd_key(int argc, char **argv)
 	struct key_command k = { .path = NULL };
 	const char *id = NULL;
 	const struct opt opts[] = {
+		OPT_FLAG(0, "count", "only show how many bytes each key has encrypted", &k.count),
+		OPT_FLAG(0, "rewrite", "only re-encrypt all objects with the first key", &k.rewrite),
+		OPT_STR(0, "add", "FILE", "only append the keys of another key file", &k.add),
+		OPT_STR(0, "remove", "ID", "only remove this key, which no object may still need", &id),
+		OPT_FLAG('j', "json", "with --count: print one JSON object per line", &k.json),
 		ARCHIVE_OPTS(k.o),
-		OPT_FLAG(0, "count", "instead, show how many bytes each key has encrypted", &k.count),
-		OPT_FLAG(0, "rewrite", "instead, encrypt all objects again with the first key", &k.rewrite),
-		OPT_STR(0, "add", "FILE", "instead, append the keys of another key file", &k.add),
-		OPT_STR(0, "remove", "ID", "instead, remove a key that no object needs", &id),
-		OPT_FLAG('j', "json", "print a count as one JSON object per line", &k.json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive key",
 		.what = "generate a key that encrypts all new objects",
+		.example = "ddb-archive key && ddb-archive key --rewrite",
 		.opts = opts,
 	};
 

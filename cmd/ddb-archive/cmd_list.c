@@ -135,18 +135,19 @@ int cmd_list(int argc, char **argv)
 	bool json = false;
 	struct archive a;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
-		CLUSTERS_OPT(&cluster),
 		OPT_FLAG(0, "segments", "list the segments of the log", &l.segments),
 		OPT_FLAG(0, "snapshots", "list the snapshots", &l.snapshots),
 		OPT_FLAG(0, "gaps", "list the times to which a partition cannot be restored", &l.gaps),
 		OPT_FLAG('j', "json", "print one JSON object per line", &json),
+		CLUSTERS_OPT(&cluster),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive list",
 		.operands = "[TABLE...]",
 		.what = "list the archived tables and their restorable times",
+		.example = "ddb-archive list music",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -120,18 +120,18 @@ int cmd_mend(int argc, char **argv)
 	struct mending m = { .began = clock_wall_us() };
 	bool backups = false, changed = false, exists = false;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
-		OPT_FLAG(0, "backups", "read all objects, and so check every backup", &backups),
-		OPT_FLAG(0, "changed", "in a bucket, read only the objects that are new since the last such run",
-		         &changed),
+		OPT_FLAG(0, "backups", "read all objects, which also checks every backup", &backups),
+		OPT_FLAG(0, "changed", "in a bucket, read only the objects added since the last such run", &changed),
 		OPT_MS(0, "for-agent", "TIME", NULL, &m.interval_ms, 1, UINT64_MAX / 1000000),
 		OPT_MS(0, "scrub", "TIME", NULL, &m.scrub_ms, 0, UINT64_MAX / 4),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive mend",
 		.operands = "[TABLE...]",
 		.what = "repair a damaged archive by taking new snapshots",
+		.example = "ddb-archive mend music",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -65,18 +65,20 @@ int cmd_probe(int argc, char **argv)
 	struct archive_options o = { .retry_ms = RETRY_MS };
 	bool for_agent = false, keeps_alive = false, writers = false;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
-		OPT_LAST(0, "role", "KIND", "use the key of a role: web-identity, container or instance", &o.role),
+		OPT_LAST(0, "role", "KIND", "use the credentials of a role: web-identity, container or instance",
+		         &o.role),
 		OPT_FLAG(0, "for-agent", "only test a write, and report to the agent that started this process",
 		         &for_agent),
 		OPT_FLAG(0, "keep-alive", NULL, &keeps_alive),
 		OPT_FLAG(0, "watch-fence", NULL, &keeps_alive), /* from the agent of an earlier version */
 		OPT_FLAG(0, "watch-writers", NULL, &writers),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive probe",
-		.what = "test whether the repository is usable",
+		.what = "test whether the archive's directory or bucket is usable",
+		.example = "ddb-archive probe --repo dir:new-archive",
 		.opts = opts,
 	};
 	struct archive a;

@@ -105,15 +105,17 @@ int cmd_push(int argc, char **argv)
 	struct archive_options o = { .home = NULL };
 	bool follow = false;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
+		OPT_FLAG('f', "follow", "keep running, and archive all tables that have point-in-time recovery",
+		         &follow),
 		CRON_OPTS(when),
-		OPT_FLAG('f', "follow", "archive all tables with point-in-time recovery continuously", &follow),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive push",
 		.operands = "[TABLE...]",
 		.what = "bring the archive of tables up to date (default: all with point-in-time recovery)",
+		.example = "ddb-archive push music",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -212,22 +212,23 @@ int cmd_restore(int argc, char **argv)
 	bool print = false, offline = false, fill = false;
 	struct restore r = { .time = 0 };
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
+		OPT_STR(0, "as", "NAME", "name of the new table", &as),
 		OPT_STR(0, "to-time", "TIME",
-		        "restore to TIME, such as \"10 minutes ago\" (the latest restorable time)", &text),
+		        "restore to TIME, such as \"10 minutes ago\" (default: the latest restorable time)", &text),
+		OPT_FLAG(0, "print", "print the items for ddb load instead of creating a table", &print),
+		OPT_FLAG(0, "fill", NULL, &fill),
+		OPT_FLAG(0, "offline", "use only the archive; do not ask the cluster for newer writes", &offline),
+		OPT_LAST(0, "give-up", "WHY", NULL, &give_up),
 		HISTORY_INEXACT_OPT(&r.inexact),
 		CLUSTERS_OPT(&cluster),
-		OPT_STR(0, "as", "NAME", "name of the new table", &as),
-		OPT_FLAG(0, "print", "print the items for ddb load, and create no table", &print),
-		OPT_FLAG(0, "fill", NULL, &fill),
-		OPT_FLAG(0, "offline", "use what is archived; do not ask the cluster for newer writes", &offline),
-		OPT_LAST(0, "give-up", "WHY", NULL, &give_up),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive restore",
 		.operands = "TABLE",
 		.what = "restore a table to a point in time",
+		.example = "ddb-archive restore music --as music-restored",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

@@ -66,15 +66,16 @@ int cmd_snapshot(int argc, char **argv)
 	struct archive_options o = { .home = NULL };
 	bool old_keys = false;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
-		OPT_FLAG(0, "old-keys", "instead, of all tables whose snapshots are plain or under an old key",
+		OPT_FLAG(0, "old-keys", "snapshot every table whose snapshots are unencrypted or use an old key",
 		         &old_keys),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive snapshot",
 		.operands = "[TABLE]",
 		.what = "take a snapshot of a table now",
+		.example = "ddb-archive snapshot music",
 		.opts = opts,
 		.operands_max = 1,
 	};

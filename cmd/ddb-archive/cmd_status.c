@@ -238,16 +238,18 @@ int cmd_status(int argc, char **argv)
 	const char *metrics = NULL;
 	bool json = false;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
-		OPT_MS(0, "max-lag", "TIME", "exit 1 if a table with point-in-time recovery lags by more",
-		       &s.max_lag_ms, 1, UINT64_MAX / 1000000),
+		OPT_MS(0, "max-lag", "TIME",
+		       "exit with 1 if the archive of a table with recovery lags by more than TIME", &s.max_lag_ms, 1,
+		       UINT64_MAX / 1000000),
 		OPT_LAST(0, "metrics", "FILE", "write metrics to FILE, in Prometheus's text format", &metrics),
 		OPT_FLAG('j', "json", "print one JSON object per line", &json),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive status",
-		.what = "show how far the archive of each table lags",
+		.what = "show how far the archive lags behind each table",
+		.example = "ddb-archive status --max-lag 10m",
 		.opts = opts,
 	};
 	int code;

@@ -138,13 +138,13 @@ int cmd_sums(int argc, char **argv)
 	uint8_t first[8], last[8];
 	struct bytes from, until;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
 		OPT_ID(0, "partition", "N", "the partition", &partition, 1, UINT64_MAX),
 		OPT_STR(0, "low", "KEY", "start of its key range, in hexadecimal", &low),
 		OPT_STR(0, "high", "KEY", "end of its key range", &high),
 		OPT_ID(0, "time", "N", "the time, in microseconds since 1970", &time, 1, UINT64_MAX),
 		OPT_ID(0, "bucket", "N", "print the keys and items of one hash bucket, in hexadecimal", &s->wanted, 0,
 		       DIGEST_BUCKETS - 1),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {

@@ -162,22 +162,25 @@ int cmd_verify(int argc, char **argv)
 	const char *sample = NULL, *path = NULL, *cluster = NULL;
 	bool quick = false, full = false, sums = false;
 	const struct opt opts[] = {
-		ARCHIVE_OPTS(o),
-		CRON_OPTS(when),
-		CLUSTERS_OPT(&cluster),
-		OPT_FLAG(0, "quick", "only compare a listing with the manifest", &quick),
-		OPT_LAST(0, "sample", "N/M", "also read N of every M objects; the next run reads others", &sample),
-		OPT_FLAG(0, "full", "read every object; the default", &full),
+		OPT_FLAG(0, "quick", "only check that the objects in the manifest are listed in the archive", &quick),
+		OPT_LAST(0, "sample", "N/M",
+		         "like --quick, but also read N of every M objects, different ones each run", &sample),
+		OPT_FLAG(0, "full", "read every object (the default)", &full),
 		OPT_FLAG(0, "checksums", "verify only the checksums, which needs no key", &sums),
 		OPT_MS(0, "max-time", "TIME", "stop after TIME with exit code 3; the next run resumes", &when.max_ms, 1,
 		       UINT64_MAX / 1000000),
-		OPT_LAST(0, "state", "FILE", "file with the resume point (HOME/archive-state/" STATE ")", &path),
+		OPT_LAST(0, "state", "FILE", "file with the resume point (default: HOME/archive-state/" STATE ")",
+		         &path),
+		CLUSTERS_OPT(&cluster),
+		CRON_OPTS(when),
+		ARCHIVE_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive verify",
 		.operands = "[TABLE...]",
 		.what = "check the archive for damaged or missing objects",
+		.example = "ddb-archive verify --sample 1/30 --max-time 10m",
 		.opts = opts,
 		.operands_max = -1,
 	};

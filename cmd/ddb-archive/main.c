@@ -15,9 +15,9 @@
 #include "run/job.h"
 
 static const struct opt_command commands[] = {
-	{ "acknowledge", "accept gaps, damage and failed backups, so that `ddb status` no longer fails",
+	{ "acknowledge", "acknowledge gaps, damage and failed backups, so that `ddb status` stops failing",
 	  cmd_acknowledge },
-	{ "adopt", "inherit the backups and earlier times of a lost cluster", cmd_adopt },
+	{ "adopt", "make a lost cluster's backups and restore points available in this one", cmd_adopt },
 	{ "agent", "archive continuously, and serve the API's backups and restores", cmd_agent },
 	{ "backup", "create an on-demand backup of a table", cmd_backup },
 	{ "bulk", NULL, cmd_bulk },
@@ -29,15 +29,15 @@ static const struct opt_command commands[] = {
 	{ "key", "generate a key that encrypts all new objects, or manage the keys", cmd_key },
 	{ "list", "list the archived tables and their restorable times", cmd_list },
 	{ "mend", "repair a damaged archive by taking new snapshots", cmd_mend },
-	{ "probe", "test whether the repository is usable", cmd_probe },
-	{ "prune", "delete what is older than the retention period", cmd_prune },
+	{ "probe", "test whether the archive's directory or bucket is usable", cmd_probe },
+	{ "prune", "delete archived data that is older than the retention period", cmd_prune },
 	{ "push", "bring the archive of tables up to date", cmd_push },
 	{ "recover", "restore all tables of a lost cluster into this one", cmd_recover },
 	{ "restore", "restore a table to a point in time", cmd_restore },
 	{ "snapshot", "take a snapshot of a table now", cmd_snapshot },
-	{ "status", "show how far the archive of each table lags", cmd_status },
+	{ "status", "show how far the archive lags behind each table", cmd_status },
 	{ "sums", NULL, cmd_sums },
-	{ "take-over", "become the owner of an inherited or disputed archive", cmd_take_over },
+	{ "take-over", "take ownership of an archive that another cluster has written to", cmd_take_over },
 	{ "verify", "check the archive for damaged or missing objects", cmd_verify },
 	{ NULL, NULL, NULL },
 };
@@ -52,5 +52,6 @@ int main(int argc, char **argv)
 	if (fault_arm(getenv("DDB_FAULT")) != 0)
 		return DDB_EXIT_USAGE;
 	effect_declare("archive", argv + 1, "");
-	return opt_run("ddb-archive", "archive and restore tables", commands, argc, argv);
+	return opt_run("ddb-archive", "archive and restore tables", "ddb-archive push music && ddb-archive list",
+	               commands, argc, argv);
 }

@@ -13,8 +13,8 @@ static const char *listen_addr;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
-	OPT_LAST('l', "listen", "ADDR", "listen here instead of at the address in the cluster file", &listen_addr),
-	OPT_FLAG(0, "one-partition", "new tables have one partition, whatever their throughput",
+	OPT_LAST('l', "listen", "ADDR", "listen on this address (default: the one in the cluster file)", &listen_addr),
+	OPT_FLAG(0, "one-partition", "create tables with one partition, regardless of their throughput",
 	         &options.one_partition),
 	OPT_END,
 };

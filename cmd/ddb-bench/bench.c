@@ -65,27 +65,27 @@ static void read_options(struct job *j, int argc, char **argv)
 	bool update = false, condition = false, no_chart = false;
 	uint64_t indexes = 0;
 	const struct opt opts[] = {
-		OPT_STR('t', "table", "TABLE", "table to use; created if it is missing (bench)", &j->table),
+		OPT_STR('t', "table", "TABLE", "table to use; created if it is missing (default: bench)", &j->table),
 		BENCH_OPTS(*o),
-		OPT_FLAG(0, "batch", "--load writes with BatchWriteItem, which is faster", &o->batch),
-		OPT_FLAG(0, "compressible", "write items that compress to about a half", &o->compressible),
-		OPT_FLAG(0, "sweep", "latency from 10 % to 70 % of the sustainable rate, which --rate may give",
-		         &o->sweep),
-		OPT_LAST(0, "chart", "FILE", "where --sweep writes its chart (" CHART_DEFAULT ")", &o->chart),
-		OPT_FLAG(0, "no-chart", "--sweep writes no chart", &no_chart),
-		OPT_STR(0, "hot", "FROM-TO[:SHARE]", "send SHARE % (100) of the requests to FROM-TO % of the key space",
-		        &hot),
+		OPT_FLAG(0, "batch", "with --load: use BatchWriteItem, which is faster", &o->batch),
+		OPT_FLAG(0, "compressible", "write items that compress to about half their size", &o->compressible),
+		OPT_FLAG(0, "sweep", "measure latency at 10% to 70% of the sustainable rate, or of --rate", &o->sweep),
+		OPT_LAST(0, "chart", "FILE", "file for the chart of --sweep (default: " CHART_DEFAULT ")", &o->chart),
+		OPT_FLAG(0, "no-chart", "with --sweep: do not write a chart", &no_chart),
+		OPT_STR(0, "hot", "FROM-TO[:SHARE]",
+		        "send SHARE% of the requests (default: 100) to FROM-TO% of the key space", &hot),
 		OPT_FLAG('u', "update", "write with UpdateItem instead of PutItem", &update),
 		OPT_FLAG(0, "condition", "write only if the item exists; --load creates the items", &condition),
-		OPT_U64(0, "indexes", "N", "global indexes of the table (0)", &indexes, 0, INDEXES_MAX),
-		OPT_FLAG(0, "verify", "check that what is read was written under that key", &j->verify),
-		OPT_LAST(0, "audit", "FILE", "count writes in their items, and list the acknowledged ones in FILE",
+		OPT_U64(0, "indexes", "N", "number of global indexes (default: 0)", &indexes, 0, INDEXES_MAX),
+		OPT_FLAG(0, "verify", "check that each item read was written under its key", &j->verify),
+		OPT_LAST(0, "audit", "FILE", "keep a write counter in each item, and list acknowledged writes in FILE",
 		         &j->audit_path),
 		CLIENT_OPTS(j->client),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb bench",
+		.example = "ddb bench --load --items 1000 --rate 200 --duration 2s",
 		.opts = opts,
 	};
 

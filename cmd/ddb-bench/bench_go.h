@@ -38,21 +38,24 @@ struct bench_opts {
 extern const char *const bench_go_workloads[], *const bench_go_keys[];
 
 #define BENCH_OPTS(o)                                                                                                  \
-	OPT_CHOICE('w', "workload", "a|b|c|w", "reads: half (a), 95 % (b, if not given), all (c), none (w)",           \
+	OPT_CHOICE('w', "workload", "a|b|c|w", "share of reads: a is 50%, b 95%, c 100%, w 0% (default: b)",           \
 	           &(o).workload, bench_go_workloads),                                                                 \
-		OPT_CHOICE('k', "keys", "uniform|zipf", "how keys are drawn (uniform)", &(o).keys, bench_go_keys),     \
-		OPT_FLAG(0, "consistent", "strongly consistent reads", &(o).consistent),                               \
-		OPT_U64('n', "items", "N", "number of keys (10000)", &(o).items, 1, BENCH_PLAN_ITEMS_MAX),             \
-		OPT_SIZE('s', "size", "BYTES", "size of an item (1024)", &(o).size, 64, 400 * 1024),                   \
+		OPT_CHOICE('k', "keys", "uniform|zipf", "distribution of the keys (default: uniform)", &(o).keys,      \
+	                   bench_go_keys),                                                                             \
+		OPT_FLAG(0, "consistent", "use strongly consistent reads", &(o).consistent),                           \
+		OPT_U64('n', "items", "N", "number of keys (default: 10000)", &(o).items, 1, BENCH_PLAN_ITEMS_MAX),    \
+		OPT_SIZE('s', "size", "BYTES", "size of an item (default: 1024)", &(o).size, 64, 400 * 1024),          \
 		OPT_FLAG('l', "load", "first write every item once", &(o).load),                                       \
-		OPT_U64('c', "connections", "N", "connections (64)", &(o).connections, 1,                              \
+		OPT_U64('c', "connections", "N", "number of connections (default: 64)", &(o).connections, 1,           \
 	                BENCH_ENGINE_CONNECTIONS_MAX),                                                                 \
-		OPT_U64('r', "rate", "N", "open loop: send N requests a second", &(o).rate, 1, BENCH_ENGINE_RATE_MAX), \
-		OPT_MS('d', "duration", "TIME", "how long to measure (10s); 0: do not", &(o).duration_ms, 0,           \
+		OPT_U64('r', "rate", "N", "send N requests per second, regardless of responses (open loop)",           \
+	                &(o).rate, 1, BENCH_ENGINE_RATE_MAX),                                                          \
+		OPT_MS('d', "duration", "TIME", "how long to measure; 0 skips it (default: 10s)", &(o).duration_ms, 0, \
 	               86400000),                                                                                      \
-		OPT_MS(0, "warmup", "TIME", "how long to run before measuring (1s)", &(o).warmup_ms, 0, 3600000),      \
+		OPT_MS(0, "warmup", "TIME", "how long to run before measuring (default: 1s)", &(o).warmup_ms, 0,       \
+	               3600000),                                                                                       \
 		OPT_U64(0, "seed", "N", "random seed, to repeat a run", &(o).seed, 1, UINT64_MAX),                     \
-		OPT_FLAG('j', "json", "report in JSON", &(o).json)
+		OPT_FLAG('j', "json", "print the report as JSON", &(o).json)
 
 struct bench_target {
 	const char *endpoint, *table; /* for the report */

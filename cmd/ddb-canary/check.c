@@ -180,14 +180,15 @@ int check_run(int argc, char **argv)
 	struct check c = { 0 };
 	const char *zone = NULL;
 	const struct opt opts[] = {
-		OPT_STR('z', "zone", "NAME", "check only the writes of the canary of this zone (all zones)", &zone),
+		OPT_STR('z', "zone", "NAME", "check only the writes of this zone's canary (default: all zones)", &zone),
 		OPT_FLAG('j', "json", "print a JSON object for each item that lost a write", &c.json),
 		CLIENT_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-canary check",
-		.what = "look for writes that were acknowledged to canaries and are lost",
+		.what = "check whether any acknowledged write of a canary has been lost",
+		.example = "ddb-canary check --zone a",
 		.opts = opts,
 	};
 	char *home;

@@ -34,25 +34,27 @@ static struct regions_options where;
 static const char *listen_at = "127.0.0.1:8001", *objective;
 
 static const struct opt opts[] = {
-	DAEMON_OPTS(d),
-	OPT_LAST('z', "zone", "NAME", "name of the zone from which this canary measures (zone)", &o.zone),
-	OPT_LIST('e', "endpoint", "URL", "ask this router; several are used round-robin (that of the home)",
+	OPT_LAST('z', "zone", "NAME", "name of the zone that this canary runs in (default: zone)", &o.zone),
+	OPT_LIST('e', "endpoint", "URL", "send requests to this router; several are used in turn (default: the home's)",
 	         &where.endpoints),
-	OPT_LAST(0, "region", "NAME", "region to sign for", &where.region),
-	OPT_LIST(0, "failover", "REGION[=URL]", "ask this region when those before it fail", &where.others),
-	OPT_FLAG(0, "peers", "fail over to all peers of the cluster", &where.peers),
+	OPT_LAST(0, "region", "NAME", "region to sign requests for", &where.region),
+	OPT_LIST(0, "failover", "REGION[=URL]", "fail over to this region when the preceding ones fail", &where.others),
+	OPT_FLAG(0, "peers", "fail over to all remote regions of the cluster", &where.peers),
 	OPT_LAST(0, "profile", "NAME", "profile in ~/.aws to sign with", &where.profile),
-	OPT_STR('t', "table", "NAME", "table to use; made if there is none (ddb-canary)", &o.table),
-	OPT_STR('a', "alarm", "COMMAND", "run this when an alarm begins or ends", &o.alarm),
+	OPT_STR('t', "table", "NAME", "table to use; created if it is missing (default: ddb-canary)", &o.table),
+	OPT_STR('a', "alarm", "COMMAND", "run this command when an alarm starts or ends", &o.alarm),
 	OPT_FLAG(0, "ledger", "record acknowledged writes on disk, for `ddb-canary check`", &o.ledger),
-	OPT_LAST(0, "objective", "PERCENT", "percentage of requests that should succeed (99.99)", &objective),
-	OPT_LAST('l', "listen", "HOST:PORT", "serve the status page there; \"\": nowhere (127.0.0.1:8001)", &listen_at),
+	OPT_LAST(0, "objective", "PERCENT", "percentage of requests that should succeed (default: 99.99)", &objective),
+	OPT_LAST('l', "listen", "HOST:PORT", "address of the status page; \"\" disables it (default: 127.0.0.1:8001)",
+	         &listen_at),
+	DAEMON_OPTS(d),
 	OPT_END,
 };
 
 static const struct opt_usage usage = {
 	.program = "ddb-canary",
 	.what = "measure availability as clients see it; `ddb-canary check` looks for lost writes",
+	.example = "ddb-canary --home ~/.ddb --zone a --ledger",
 	.opts = opts,
 };
 

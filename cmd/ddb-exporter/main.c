@@ -15,7 +15,8 @@ static const char *listen_at;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
-	OPT_LAST('l', "listen", "HOST:PORT", "serve /metrics there (the setting metrics-listen)", &listen_at),
+	OPT_LAST('l', "listen", "HOST:PORT", "serve /metrics on this address (default: the metrics-listen setting)",
+	         &listen_at),
 	OPT_END,
 };
 

@@ -12,7 +12,7 @@ static const char *listen_addr;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
-	OPT_LAST('l', "listen", "ADDR", "listen at this address instead of the cluster file's", &listen_addr),
+	OPT_LAST('l', "listen", "ADDR", "listen on this address (default: the one in the cluster file)", &listen_addr),
 	OPT_END,
 };
 

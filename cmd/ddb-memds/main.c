@@ -19,14 +19,15 @@ static uint64_t number = 1;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
-	OPT_LAST('l', "listen", "ADDR", "listen at this address instead of the cluster file's", &listen_addr),
-	OPT_U64(0, "number", "N", "which of this host's memds this is (1)", &number, 1, SIZING_MEMDS_MAX),
+	OPT_LAST('l', "listen", "ADDR", "listen on this address (default: the one in the cluster file)", &listen_addr),
+	OPT_U64(0, "number", "N", "number of this ddb-memds process on its host (default: 1)", &number, 1,
+	        SIZING_MEMDS_MAX),
 	OPT_END,
 };
 
 static const struct opt_usage usage = {
 	.program = "ddb-memds",
-	.what = "serve the routing map from memory",
+	.what = "serve the routing map, which locates each partition, from memory",
 	.opts = opts,
 };
 

@@ -36,18 +36,19 @@ static uint64_t check_rate;
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
 	OPT_STR(0, "node", "NAME", "this node's name in the cluster file", &name),
-	OPT_FLAG(0, "first-life", "first start of a cluster: take the incarnation from the cluster file", &first_life),
+	OPT_FLAG(0, "first-life", "at a cluster's first start: take the node's incarnation from the cluster file",
+	         &first_life),
 	OPT_LAST(0, "vector-kernel", "NAME", "search vectors with avx2, neon or plain; default: the fastest", &kernel),
-	OPT_STR(0, "rows", "PATH", "print the rows of a stopped node, of its log, or of one run, and exit", &rows),
-	OPT_STR(0, "check", "PATH", "verify the checksums of a store or of one run, and exit", &check),
-	OPT_SIZE(0, "check-rate", "BYTES", "with --check: read at most this much a second", &check_rate, 4096,
+	OPT_STR(0, "rows", "PATH", "print the rows of a stopped node, its log or one data file, and exit", &rows),
+	OPT_STR(0, "check", "PATH", "verify the checksums of a store or one data file, and exit", &check),
+	OPT_SIZE(0, "check-rate", "BYTES", "with --check: read at most BYTES per second", &check_rate, 4096,
 	         1ull << 40),
 	OPT_FLAG(0, "rescue", NULL, &rescue),
 	OPT_END,
 };
 static const struct opt_usage usage = {
 	.program = "ddb-node",
-	.what = "storage node",
+	.what = "storage node: store and replicate the partitions of tables",
 	.opts = opts,
 };
 

@@ -265,17 +265,18 @@ int cmd_pull(int argc, char **argv)
 	struct pull p = { .tool.patience_ms = TOOL_PATIENCE_MS };
 	const char *from = NULL, *since_text = NULL;
 	const struct opt opts[] = {
-		OPT_STR(0, "from", "REGION", "read the replica in this peer (the one in this region)", &from),
-		OPT_FLAG('a', "all", "print all items and tombstones, wherever they were written", &p.all),
+		OPT_STR(0, "from", "REGION", "read the replica in this remote region (default: the local one)", &from),
+		OPT_FLAG('a', "all", "print all items and tombstones, whichever region wrote them", &p.all),
 		OPT_STR(0, "since", "TIME", "print every change after this time, such as '10m ago'", &since_text),
-		OPT_FLAG('f', "follow", "go on printing changes, until a signal comes", &p.follow),
+		OPT_FLAG('f', "follow", "keep printing changes until interrupted", &p.follow),
 		TOOL_OPTS(p.tool),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-relay pull",
 		.operands = "TABLE",
-		.what = "print what a region has written to a global table, as lines of JSON",
+		.what = "print a region's writes to a global table, as JSON lines",
+		.example = "ddb-relay pull music --from eu-west-1 >music.jsonl",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

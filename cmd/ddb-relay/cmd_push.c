@@ -190,7 +190,7 @@ int cmd_push(int argc, char **argv)
 {
 	struct push p = { .tool.patience_ms = TOOL_PATIENCE_MS, .input = "standard input" };
 	const struct opt opts[] = {
-		OPT_FLAG(0, "repair", "also write missing items that are so old that they may have been deleted",
+		OPT_FLAG(0, "repair", "also write missing items that are old enough to have been deleted here",
 		         &p.repair),
 		OPT_FLAG('j', "json", "print the counts as JSON", &p.json),
 		TOOL_OPTS(p.tool),
@@ -199,7 +199,8 @@ int cmd_push(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb-relay push",
 		.operands = "[FILE]",
-		.what = "write the rows that pull has printed to this region",
+		.what = "apply the output of `ddb-relay pull` to this region",
+		.example = "ddb-relay push music.jsonl",
 		.opts = opts,
 		.operands_max = 1,
 	};

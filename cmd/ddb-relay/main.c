@@ -10,7 +10,7 @@
 #include "host.h"
 
 static const struct opt_command commands[] = {
-	{ "pull", "print what a region has written to a global table", cmd_pull },
+	{ "pull", "print a region's writes to a global table", cmd_pull },
 	{ "push", "write such rows to this region", cmd_push },
 	{ NULL, NULL, NULL },
 };
@@ -65,5 +65,5 @@ int main(int argc, char **argv)
 	if (fault_arm(getenv("DDB_FAULT")) != 0)
 		return DDB_EXIT_USAGE;
 	effect_declare("relay", argv + 1, "");
-	return opt_run(usage.program, usage.what, commands, argc, argv);
+	return opt_run(usage.program, usage.what, NULL, commands, argc, argv);
 }

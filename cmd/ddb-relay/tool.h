@@ -8,10 +8,10 @@
 
 #define TOOL_PATIENCE_MS 30000
 
-#define TOOL_OPTS(t)                                                                                               \
-	HOME_OPTS((t).where),                                                                                      \
-		OPT_MS(0, "timeout", "TIME", "give up if a region or an item stays unavailable for so long (30s)", \
-	               &(t).patience_ms, 1, UINT64_MAX / 4)
+#define TOOL_OPTS(t)                                                                                            \
+	HOME_OPTS((t).where), OPT_MS(0, "timeout", "TIME",                                                      \
+	                             "fail if a region or an item is unavailable for this long (default: 30s)", \
+	                             &(t).patience_ms, 1, UINT64_MAX / 4)
 
 struct tool {
 	struct home_opts where; /* the caller sets these two */

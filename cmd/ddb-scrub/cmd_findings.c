@@ -38,14 +38,15 @@ int cmd_findings(int argc, char **argv)
 	struct listing l = { .json = false };
 	bool all = false;
 	const struct opt opts[] = {
-		SCRUB_OPTS(o),
 		OPT_FLAG('a', "all", "include resolved findings", &all),
-		OPT_FLAG('j', "json", "one JSON object a line", &l.json),
+		OPT_FLAG('j', "json", "print one JSON object per line", &l.json),
+		SCRUB_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-scrub findings",
-		.what = "list the open findings",
+		.what = "list the unresolved problems that verification has found",
+		.example = "ddb-scrub findings --all",
 		.opts = opts,
 	};
 	struct scrub s;
@@ -141,7 +142,8 @@ int cmd_explain(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb-scrub explain",
 		.operands = "ID",
-		.what = "say what a finding means, and what to do",
+		.what = "explain a finding and how to resolve it",
+		.example = "ddb-scrub explain ID",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

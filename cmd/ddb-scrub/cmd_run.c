@@ -209,7 +209,6 @@ int cmd_run(int argc, char **argv)
 	struct opt_list trusted = { .n = 0 };
 	uint64_t rate = 0;
 	const struct opt opts[] = {
-		SCRUB_OPTS(o),
 		OPT_PICK(0, "level", "LEVEL",
 		         "sums: compare the replicas; disk (default): also verify the files; reference: also compare "
 		         "with the archive; regions: compare global tables with their other regions",
@@ -217,20 +216,23 @@ int cmd_run(int argc, char **argv)
 		OPT_FLAG(0, "repair", "with --level regions: send the newer version to a region that is behind",
 		         &r.repair.on),
 		OPT_LIST(0, "trust", "REGION",
-		         "with --repair: this region is right about items that may have been deleted", &trusted),
-		OPT_MS(0, "target-interval", "TIME", "spread a pass over this time: each run verifies only what is due",
-		       &interval_ms, 1000, UINT64_MAX / 4),
+		         "with --repair: let this region decide about items that may have been deleted", &trusted),
+		OPT_MS(0, "target-interval", "TIME",
+		       "spread a full pass over this time; each run verifies only what is due", &interval_ms, 1000,
+		       UINT64_MAX / 4),
 		OPT_MS(0, "max-time", "TIME", "stop after this time; the next run continues", &max_ms, 1,
 		       UINT64_MAX / 4),
-		OPT_SIZE(0, "limit-rate", "BYTES", "read no more than this a second", &rate, 4096, 1ull << 40),
-		OPT_MS(0, "jitter", "TIME", "delay the start by up to this time, fixed for each machine", &jitter_ms, 0,
-		       86400000),
+		OPT_SIZE(0, "limit-rate", "BYTES", "read at most BYTES per second", &rate, 4096, 1ull << 40),
+		OPT_MS(0, "jitter", "TIME", "delay the start by up to TIME; the delay is fixed per machine", &jitter_ms,
+		       0, 86400000),
 		OPT_LAST(0, "metrics", "FILE", "write metrics to this file, for Prometheus", &metrics),
+		SCRUB_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-scrub run",
-		.what = "verify data",
+		.what = "verify that the replicas agree and that their files are intact",
+		.example = "ddb-scrub run --max-time 50m",
 		.opts = opts,
 	};
 	int code;

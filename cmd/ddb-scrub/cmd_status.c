@@ -84,19 +84,20 @@ int cmd_status(int argc, char **argv)
 	struct scrub s;
 	bool json = false;
 	const struct opt opts[] = {
-		SCRUB_OPTS(o),
 		OPT_PICK(0, "level", "LEVEL",
-		         "the --level of the runs to show; reference and regions have passes of their own", &o.level,
+		         "show the runs with this --level; reference and regions have separate passes", &o.level,
 		         scrub_levels),
 		OPT_MS(0, "target-interval", "TIME",
 		       "the --target-interval of the runs, to predict the end of the pass", &interval_ms, 1000,
 		       UINT64_MAX / 4),
-		OPT_FLAG('j', "json", "as JSON", &json),
+		OPT_FLAG('j', "json", "print the status as JSON", &json),
+		SCRUB_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-scrub status",
 		.what = "show the progress of the current pass",
+		.example = "ddb-scrub status",
 		.opts = opts,
 	};
 	int code;
@@ -124,13 +125,15 @@ int cmd_pause(int argc, char **argv)
 	struct scrub_options o = { .quiet = false };
 	uint64_t ms = 0;
 	const struct opt opts[] = {
+		OPT_MS(0, "time", "TIME", "how long to pause (default: until ddb-scrub resume)", &ms, 1000,
+		       UINT64_MAX / 4),
 		SCRUB_OPTS(o),
-		OPT_MS(0, "time", "TIME", "how long (until ddb-scrub resume)", &ms, 1000, UINT64_MAX / 4),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-scrub pause",
-		.what = "skip runs for a while",
+		.what = "pause verification",
+		.example = "ddb-scrub pause --time 2h",
 		.opts = opts,
 	};
 	struct buf text = { 0 };
@@ -157,7 +160,8 @@ int cmd_resume(int argc, char **argv)
 	const struct opt opts[] = { SCRUB_OPTS(o), OPT_END };
 	const struct opt_usage usage = {
 		.program = "ddb-scrub resume",
-		.what = "end a pause",
+		.what = "resume verification after a pause",
+		.example = "ddb-scrub resume",
 		.opts = opts,
 	};
 	struct scrub s;

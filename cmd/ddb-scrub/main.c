@@ -11,11 +11,11 @@
 #include "os/reaper.h"
 
 static const struct opt_command commands[] = {
-	{ "explain", "say what a finding means, and what to do", cmd_explain },
-	{ "findings", "list the open findings", cmd_findings },
-	{ "pause", "skip runs for a while", cmd_pause },
-	{ "resume", "end a pause", cmd_resume },
-	{ "run", "verify data", cmd_run },
+	{ "explain", "explain a finding and how to resolve it", cmd_explain },
+	{ "findings", "list the unresolved problems that verification has found", cmd_findings },
+	{ "pause", "pause verification", cmd_pause },
+	{ "resume", "resume verification after a pause", cmd_resume },
+	{ "run", "verify that the replicas agree and that their files are intact", cmd_run },
 	{ "status", "show the progress of the current pass", cmd_status },
 	{ NULL, NULL, NULL },
 };
@@ -41,5 +41,6 @@ int main(int argc, char **argv)
 	if (implies_run(argc, argv))
 		return cmd_run(argc, argv);
 	effect_declare("scrub", argv + 1, "");
-	return opt_run("ddb-scrub", "verify the data of a cluster", commands, argc, argv);
+	return opt_run("ddb-scrub", "verify the data of a cluster", "ddb-scrub run && ddb-scrub status", commands, argc,
+	               argv);
 }

@@ -18,9 +18,9 @@ struct scrub_options {
 enum scrub_level { SCRUB_SUMS, SCRUB_DISK, SCRUB_REFERENCE, SCRUB_REGIONS };
 extern const char *const scrub_levels[]; /* for OPT_CHOICE */
 
-#define SCRUB_OPTS(o)                                                            \
-	HOME_OPTS((o).where), OPT_FLAG('q', "quiet", "only errors", &(o).quiet), \
-		OPT_FLAG('v', "verbose", "say what is done", &(o).verbose)
+#define SCRUB_OPTS(o)                                                                  \
+	HOME_OPTS((o).where), OPT_FLAG('q', "quiet", "print only errors", &(o).quiet), \
+		OPT_FLAG('v', "verbose", "log each step", &(o).verbose)
 
 struct scrub {
 	char *home, *dir; /* dir: HOME/scrub */

@@ -92,15 +92,16 @@ int cmd_cat(int argc, char **argv)
 {
 	struct cat c = { .group = ANY_GROUP };
 	const struct opt opts[] = {
-		OPT_FLAG('j', "json", "print one JSON object a line", &c.json),
-		OPT_ID('g', "group", "N", "only this replication group", &c.group, 0, UINT64_MAX),
-		OPT_ID(0, "from-slot", "N", "only records of this slot and later ones", &c.from_slot, 0, UINT64_MAX),
+		OPT_FLAG('j', "json", "print one JSON object per line", &c.json),
+		OPT_ID('g', "group", "N", "print only the records of this replication group", &c.group, 0, UINT64_MAX),
+		OPT_ID(0, "from-slot", "N", "print only the records from this slot on", &c.from_slot, 0, UINT64_MAX),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-wal cat",
 		.operands = "DIR|SEGMENT...",
-		.what = "print the records of a log",
+		.what = "print the records of a write-ahead log",
+		.example = "ddb-wal cat --json ~/.ddb/node-a/wal",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,

@@ -76,13 +76,14 @@ int cmd_verify(int argc, char **argv)
 {
 	struct verify v = { .json = false };
 	const struct opt opts[] = {
-		OPT_FLAG('j', "json", "findings as one JSON object a line", &v.json),
+		OPT_FLAG('j', "json", "print one JSON object per problem", &v.json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-wal verify",
 		.operands = "DIR|SEGMENT...",
-		.what = "check a log; silent if all is well",
+		.what = "check a write-ahead log for damage; print nothing if it is intact",
+		.example = "ddb-wal verify ~/.ddb/node-a/wal",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,

@@ -9,8 +9,8 @@
 #include "os/reaper.h"
 
 static const struct opt_command commands[] = {
-	{ "cat", "print the records of a log, or make a stream of them", cmd_cat },
-	{ "verify", "check a log", cmd_verify },
+	{ "cat", "print the records of a write-ahead log, or write them as a stream", cmd_cat },
+	{ "verify", "check a write-ahead log for damage", cmd_verify },
 	{ NULL, NULL, NULL },
 };
 
@@ -18,5 +18,6 @@ int main(int argc, char **argv)
 {
 	log_open_tool("ddb-wal");
 	reaper_start(argv);
-	return opt_run("ddb-wal", "read and check write-ahead logs", commands, argc, argv);
+	return opt_run("ddb-wal", "read and check write-ahead logs", "ddb-wal verify ~/.ddb/node-a/wal", commands, argc,
+	               argv);
 }

@@ -173,16 +173,18 @@ int web_serve(const struct embedded_file *page, int argc, char **argv)
 	struct web w = { .where = CLIENT_OPTS_INIT, .port = NO_PORT, .ready_fd = NOTIFY_NO_FD, .routes.page = page };
 	struct routes *r = &w.routes;
 	const struct opt opts[] = {
-		OPT_U64('p', "port", "PORT", "listen at this port; 0: at any free one (8800, if it is free)", &w.port,
-		        0, 65535),
-		OPT_FLAG(0, "read-only", "refuse every request that could change something", &r->read_only),
-		OPT_LAST(0, "token-file", "FILE", "keep the token in this file, so that bookmarks last", &w.token_file),
-		OPT_FLAG(0, "open-to-network", "listen at every address, as a container needs it", &w.open_to_network),
+		OPT_U64('p', "port", "PORT", "listen on this port; 0 picks a free one (default: 8800, if it is free)",
+		        &w.port, 0, 65535),
+		OPT_FLAG(0, "read-only", "reject all requests that could change something", &r->read_only),
+		OPT_LAST(0, "token-file", "FILE", "save the token in this file, so that bookmarks keep working",
+		         &w.token_file),
+		OPT_FLAG(0, "open-to-network", "listen on all addresses, for example in a container",
+		         &w.open_to_network),
 		NOTIFY_OPT("when ready", &w.ready_fd),
 		CLIENT_OPTS(w.where),
 		OPT_END,
 	};
-	const struct opt_usage usage = { .program = "ddb web", .opts = opts };
+	const struct opt_usage usage = { .program = "ddb web", .example = "ddb web --read-only", .opts = opts };
 	char *nearby;
 	int code;
 

@@ -44,13 +44,14 @@ int call_run(int argc, char **argv)
 	struct client_opts o = CLIENT_OPTS_INIT;
 	bool once = false;
 	const struct opt opts[] = {
-		CLIENT_OPTS(o),
 		OPT_FLAG(0, "once", "do not retry", &once),
+		CLIENT_OPTS(o),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb call",
 		.operands = "OPERATION [JSON | -]",
+		.example = "ddb call DescribeTable '{\"TableName\": \"music\"}'",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,

@@ -414,15 +414,30 @@ static size_t rows(const struct opt *o, struct buf *out, size_t column)
 	return column;
 }
 
+void opt_help_head(const struct opt_usage *u, struct buf *out)
+{
+	const char *label = "example:";
+
+	buf_fmt(out, "usage: %s [OPTION...]%s%s\n%s\n\n", u->program, u->operands != NULL ? " " : "",
+	        u->operands != NULL ? u->operands : "", u->what);
+	if (u->example == NULL)
+		return;
+	for (struct bytes rest = bytes_str(u->example); rest.n > 0; label = "") {
+		struct bytes line = text_take_until(&rest, '\n');
+
+		buf_fmt(out, "%-8s %.*s\n", label, BYTES_ARG(line));
+	}
+	buf_str(out, "\n");
+}
+
 void opt_help(const struct opt_usage *u, struct buf *out)
 {
 	bool h = find(u->opts, NULL, 0, 'h') == NULL;
 	size_t column = rows(u->opts, NULL, strlen("      --version  "));
 
-	buf_fmt(out, "usage: %s [OPTION...]%s%s\n%s\n\n", u->program, u->operands != NULL ? " " : "",
-	        u->operands != NULL ? u->operands : "", u->what);
+	opt_help_head(u, out);
 	rows(u->opts, out, column);
-	put_row(out, h ? "  -h, --help" : "      --help", "print this and exit", column);
+	put_row(out, h ? "  -h, --help" : "      --help", "print this help and exit", column);
 	put_row(out, "      --version", "print the version and exit", column);
 }
 
@@ -497,13 +512,15 @@ void opt_commands(const struct opt_command *table, struct buf *out)
 	}
 }
 
-int opt_run(const char *program, const char *what, const struct opt_command *table, int argc, char **argv)
+int opt_run(const char *program, const char *what, const char *example, const struct opt_command *table, int argc,
+            char **argv)
 {
 	static const struct opt opts[] = { OPT_END };
 	const struct opt_usage usage = {
 		.program = program,
 		.operands = "COMMAND ...",
 		.what = what,
+		.example = example,
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,

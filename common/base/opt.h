@@ -3,14 +3,14 @@
  *
  *	static struct { const char *home; uint64_t lease_ms; bool typed; } o = { .lease_ms = 1000 };
  *	static const struct opt opts[] = {
- *		OPT_LAST(0, "home", "DIR", "directory of the cluster", &o.home),
+ *		OPT_LAST(0, "home", "DIR", "the cluster's home", &o.home),
  *		OPT_MS(0, "lease", "TIME", "how long a leader may serve unheard", &o.lease_ms, 100, 60000),
  *		OPT_FLAG(0, "typed", "items with their types", &o.typed),
  *		OPT_END
  *	};
  *	static const struct opt_usage usage = {
  *		.program = "ddb get", .operands = "TABLE KEY [SORT]", .what = "print one item",
- *		.opts = opts, .operands_min = 2, .operands_max = 3,
+ *		.example = "ddb get music Help", .opts = opts, .operands_min = 2, .operands_max = 3,
  *	};
  *	int i = opt_parse(&usage, argc, argv);           // argv[i]..argv[argc-1] are the operands
  *
@@ -123,6 +123,7 @@ struct opt_usage {
 	const char *program;  /* "ddb-node", or "ddb put" for a sub-command */
 	const char *operands; /* "TABLE KEY [SORT]"; NULL: none */
 	const char *what;     /* one line that says what the program does */
+	const char *example;  /* lines for the shell, which t/1092-help-examples.bats runs; NULL: none */
 	const struct opt *opts;
 	int operands_min, operands_max; /* max < 0: any number */
 	bool stop;                      /* the first operand ends the options (it is a sub-command) */
@@ -147,6 +148,7 @@ void opt_warn(const struct buf *say);
 
 const struct opt *opt_find(const struct opt *table, const char *name); /* NULL: it has no such option */
 void opt_help(const struct opt_usage *u, struct buf *out);             /* what --help prints */
+void opt_help_head(const struct opt_usage *u, struct buf *out);        /* the part before the options */
 void opt_fail(const struct opt_usage *u, const char *fmt, ...)         /* says it as opt_parse does; exits 2 */
 	__attribute__((format(printf, 2, 3), noreturn));
 
@@ -169,6 +171,7 @@ const struct opt_command *opt_command(const struct opt_command *table, const cha
 const char *opt_command_near(const struct opt_command *table, const char *name); /* a likely meaning, or NULL */
 void opt_commands(const struct opt_command *table, struct buf *out);             /* "  name  what" lines */
 /* The main of a program that has nothing but sub-commands: its --help lists them.  Returns an exit code. */
-int opt_run(const char *program, const char *what, const struct opt_command *table, int argc, char **argv);
+int opt_run(const char *program, const char *what, const char *example, const struct opt_command *table, int argc,
+            char **argv);
 
 #endif

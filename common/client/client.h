@@ -52,12 +52,14 @@ struct client_opts {
 #define CLIENT_OPTS_INIT { .timeout_ms = 30000 }
 
 /* clang-format off */
-#define CLIENT_OPTS(o) \
-	OPT_LAST(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home), \
+#define CLIENT_OPTS(o) CLIENT_OPTS_TIMEOUT(o, "time limit of each request, including retries (default: 30s)")
+/* For a command whose --timeout has another meaning or default. */
+#define CLIENT_OPTS_TIMEOUT(o, help) \
+	OPT_LAST(0, "home", "DIR", "the cluster's home directory (default: $DDB_HOME or ~/.ddb)", &(o).home), \
 	OPT_LAST(0, "endpoint", "URL", "send requests to this server", &(o).endpoint), \
-	OPT_LAST(0, "region", "NAME", "region to sign for", &(o).region), \
-	OPT_LAST(0, "profile", "NAME", "profile in ~/.aws, for key, region and endpoint", &(o).profile), \
-	OPT_MS(0, "timeout", "TIME", "give up after that long, retries included (30s)", &(o).timeout_ms, 1, 86400000)
+	OPT_LAST(0, "region", "NAME", "region to sign requests for", &(o).region), \
+	OPT_LAST(0, "profile", "NAME", "profile in ~/.aws that supplies the key, region and endpoint", &(o).profile), \
+	OPT_MS(0, "timeout", "TIME", help, &(o).timeout_ms, 1, 86400000)
 /* clang-format on */
 
 struct client;

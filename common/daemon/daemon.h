@@ -73,7 +73,7 @@ struct daemon {
 
 /* clang-format off */
 #define DAEMON_OPTS(d) \
-	OPT_LAST(0, "home", "DIR", "directory of the cluster (DDB_HOME)", &(d).home_wanted), \
+	OPT_LAST(0, "home", "DIR", "the cluster's home directory (default: $DDB_HOME)", &(d).home_wanted), \
 	DAEMON_ALONE_OPTS(d)
 #define DAEMON_ALONE_OPTS(d) \
 	OPT_U64(0, "ready-fd", "FD", "write a newline to this descriptor when ready", &(d).ready_fd, 0, 1 << 20), \

@@ -20,17 +20,39 @@
 #include "home/home_region.h"
 #include "os/reaper.h"
 
+#define EXAMPLE                                                  \
+	"ddb up -d && eval \"$(ddb env)\"\n"                     \
+	"ddb create music --key song\n"                          \
+	"ddb put music '{\"song\": \"Help\", \"year\": 1965}'\n" \
+	"ddb get music Help"
+
+/* `ddb --help`.  It fits a screen of 24 lines and 80 columns, together with the next prompt. */
+static void put_overview(const struct opt_usage *usage, struct buf *out)
+{
+	opt_help_head(usage, out);
+	buf_str(out, "Common commands:\n"
+	             "  up, down, env               start or stop a cluster; set up the shell for it\n"
+	             "  run, local                  start a cluster for tests, or as DynamoDB Local\n"
+	             "  tables, create, desc, drop  list, create, describe or delete tables\n"
+	             "  get, put, update, del       read, write, update or delete an item\n"
+	             "  query, scan, sql            read many items, or run a PartiQL statement\n"
+	             "  dump, load                  write a table to a file; load JSON lines or CSV\n"
+	             "  backup, restore             back up or restore a table\n"
+	             "  status, doctor              check a cluster's health and production readiness\n"
+	             "  top                         show load and callers, slow disks, wasteful scans\n"
+	             "  hot                         find hot keys and hot partitions\n"
+	             "  du                          show what fills the disks\n"
+	             "\n"
+	             "Options: --home DIR, --endpoint URL, --region NAME, --profile NAME, --version\n"
+	             "`ddb help` lists all commands and options; `ddb COMMAND --help` describes one.\n");
+}
+
+/* `ddb help`.  Scripts and the completion read the indented lines that follow "Commands". */
 static void put_help(const struct opt_usage *usage, struct buf *out)
 {
 	bool all = strcmp(usage->program, "ddb") == 0;
 
 	opt_help(usage, out);
-	if (all)
-		buf_str(out, "\nA first cluster, table and item:\n"
-		             "  ddb up -d && eval \"$(ddb env)\"\n"
-		             "  ddb create music --key song\n"
-		             "  ddb put music '{\"song\": \"Help\", \"year\": 1965}'\n"
-		             "  ddb get music Help\n");
 	buf_str(out,
 	        "\nCommands, each with its own --help.  Lists and states are printed as JSON with -j or --json.\n");
 	for (const struct command *c = command_table; c->name != NULL; c++)
@@ -40,7 +62,7 @@ static void put_help(const struct opt_usage *usage, struct buf *out)
 			buf_fmt(out, "  %-12s  %s\n", c->name, c->summary);
 	if (!all)
 		return;
-	buf_str(out, "\nAny other COMMAND runs the program ddb-COMMAND.  `ddb archive` looks after the archive, and\n"
+	buf_str(out, "\nAny other COMMAND runs the program ddb-COMMAND.  `ddb archive` manages the archive, and\n"
 	             "recovers a lost cluster from it.  `ddb scrub` verifies the stored data.  `ddb trigger` calls\n"
 	             "a function with the changes of a table.\n");
 }
@@ -196,18 +218,20 @@ int dispatch_main(const char *program, const struct opt_command *own, int argc, 
 	const char *dash = strchr(program, '-');
 	struct client_opts g = { 0 };
 	const struct opt opts[] = {
-		OPT_LAST(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &g.home),
-		OPT_LAST(0, "endpoint", "URL", "talk to this server", &g.endpoint),
-		OPT_LAST(0, "region", "NAME", "region to sign for; in a home with several regions, the one to use",
+		OPT_LAST(0, "home", "DIR", "the cluster's home directory (default: $DDB_HOME or ~/.ddb)", &g.home),
+		OPT_LAST(0, "endpoint", "URL", "send requests to this server", &g.endpoint),
+		OPT_LAST(0, "region", "NAME", "region to sign requests for, or to select in a multi-region home",
 		         &g.region),
-		OPT_LAST(0, "profile", "NAME", "profile in ~/.aws, for key, region and endpoint", &g.profile),
+		OPT_LAST(0, "profile", "NAME", "profile in ~/.aws that supplies the key, region and endpoint",
+		         &g.profile),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = program,
 		.operands = "COMMAND ...",
 		.what = dash != NULL ? "the commands of ddb that monitor and change a cluster"
-		                     : "a DynamoDB of one's own, and a client for any DynamoDB",
+		                     : "a DynamoDB-compatible database, and a client for any DynamoDB",
+		.example = dash != NULL ? "ddb status" : EXAMPLE,
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,
@@ -228,8 +252,10 @@ int dispatch_main(const char *program, const struct opt_command *own, int argc, 
 	if (dash != NULL && command_find(dash + 1) != NULL && strcmp(file_name_of(argv[0]), program) == 0 &&
 	    (c == NULL || strcmp(c->program, program) != 0))
 		exec_as_command(dash, argc, argv);
-	if (i == OPT_TOLD && bytes_starts(buf_view(&say), BYTES_LIT("usage:")))
-		return help(&usage, own, NULL);
+	if (i == OPT_TOLD && bytes_starts(buf_view(&say), BYTES_LIT("usage:"))) {
+		say.n = 0;
+		(dash == NULL ? put_overview : put_help)(&usage, &say);
+	}
 	if (i == OPT_TOLD)
 		return out_finish(&say);
 	if (i == OPT_BAD)

@@ -19,8 +19,8 @@ struct home_opts {
 
 /* clang-format off */
 #define HOME_OPTS(o) \
-	OPT_LAST(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home), \
-	OPT_LAST(0, "region", "NAME", "one of the regions of that home (the first)", &(o).region)
+	OPT_LAST(0, "home", "DIR", "the cluster's home directory (default: $DDB_HOME or ~/.ddb)", &(o).home), \
+	OPT_LAST(0, "region", "NAME", "select a region of a multi-region home (default: the first)", &(o).region)
 /* clang-format on */
 
 struct home_region {

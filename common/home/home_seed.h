@@ -24,9 +24,9 @@ struct home_seed_opts {
 };
 
 /* letter: of --parameter, or 0 */
-#define HOME_SEED_OPTS(letter, o)                                                                         \
-	OPT_LIST(letter, "parameter", "NAME=VALUE", "a parameter of the seed's templates, or a variable", \
-	         &(o).parameters),                                                                        \
+#define HOME_SEED_OPTS(letter, o)                                                                          \
+	OPT_LIST(letter, "parameter", "NAME=VALUE", "set a parameter or variable of the seed's templates", \
+	         &(o).parameters),                                                                         \
 		OPT_LAST(0, "stage", "NAME", "the stage of the seed's serverless.yml", &(o).stage)
 
 /* Exits as opt_fail does if such options are given, and path is NULL. */

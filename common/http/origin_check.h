@@ -25,17 +25,17 @@ struct origin_check {
 
 /* clang-format off */
 #define ORIGIN_CHECK_OPTS(g) \
-	OPT_FLAG(0, "any-key", "accept any access key, region and signature, or none: for tests", &(g).any_key), \
-	OPT_FLAG(0, "open-to-network", "let --any-key serve other machines, too", &(g).open), \
-	OPT_LIST(0, "origin", "ORIGIN", "let web pages of https://HOST[:PORT] use --any-key", &(g).origins), \
-	OPT_LIST(0, "host-name", "NAME", "a public name of this server that --any-key accepts as Host", &(g).names)
+	OPT_FLAG(0, "any-key", "for tests: accept any access key, region and signature, or none", &(g).any_key), \
+	OPT_FLAG(0, "open-to-network", "with --any-key: also accept requests from other machines", &(g).open), \
+	OPT_LIST(0, "origin", "ORIGIN", "with --any-key: accept web pages from https://HOST[:PORT]", &(g).origins), \
+	OPT_LIST(0, "host-name", "NAME", "with --any-key: accept this public name in the Host header", &(g).names)
 /* clang-format on */
 
 /* The options that `ddb local` passes to the router. */
 /* clang-format off */
 #define ORIGIN_CHECK_LOCAL_OPTS(g) \
-	OPT_FLAG(0, "any-origin", "let every web page use --any-key", &(g).any_origin), \
-	OPT_FLAG(0, "like-local", "with --any-key, answer as DynamoDB Local does; see ddb-local(1)", &(g).like_local)
+	OPT_FLAG(0, "any-origin", "with --any-key: accept requests from any web page", &(g).any_origin), \
+	OPT_FLAG(0, "like-local", "with --any-key: respond as DynamoDB Local does; see ddb-local(1)", &(g).like_local)
 /* clang-format on */
 
 /* Is this an origin as browsers send it?  One with a path, or a *, would never match. */

@@ -49,7 +49,7 @@ struct data {
 
 #define DATA_OPTS(d) CLIENT_OPTS((d).where)
 #define DATA_TYPED(d) \
-	OPT_FLAG(0, "typed", "items with their types, as the API has them: {\"n\":{\"N\":\"1\"}}", &(d).typed)
+	OPT_FLAG(0, "typed", "use DynamoDB JSON, which keeps all types: {\"n\":{\"N\":\"1\"}}", &(d).typed)
 
 int data_open(struct data *d, const char *table); /* table may be NULL */
 /*

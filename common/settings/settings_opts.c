@@ -24,7 +24,8 @@ static void add_rows(struct given *g, const struct setting_info *s, struct opt *
 	bool is_switch = s->type == SETTING_IS_SWITCH;
 	char letter = s->id == SETTING_PORT ? 'p' : s->id == SETTING_LISTEN ? 'l' : 0;
 
-	g->help = s->fallback != NULL && !is_switch ? mem_fmt("%s (%s)", s->help, s->fallback) : mem_str(s->help);
+	g->help = s->fallback != NULL && !is_switch ? mem_fmt("%s (default: %s)", s->help, s->fallback)
+	                                            : mem_str(s->help);
 	if (!is_switch) {
 		MEM_PUSH(*rows, *n, (struct opt)OPT_LAST(letter, g->option, settings_type_word(s), g->help, &g->text));
 		return;

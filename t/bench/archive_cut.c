@@ -103,7 +103,14 @@ int main(int argc, char **argv)
 		OPT_U64(0, "merge-every", "N", "merge after so many; 0: never", &k.merge_every, 0, UINT32_MAX),
 		OPT_END,
 	};
-	const struct opt_usage usage = { "archive_cut", "TABLE", "cut a log into segments", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "archive_cut",
+		.operands = "TABLE",
+		.what = "cut a log into segments",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i, code;
 
 	log_open_tool(usage.program);

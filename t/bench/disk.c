@@ -95,7 +95,14 @@ int main(int argc, char **argv)
 		OPT_MS(0, "time", "TIME", "how long (10s)", &ms, 100, 3600000),
 		OPT_END
 	};
-	const struct opt_usage usage = { "disk", "DIR", "how long syncs of a disk take", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "disk",
+		.operands = "DIR",
+		.what = "how long syncs of a disk take",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	const char *dir = argv[opt_parse(&usage, argc, argv)];
 	struct writer w[WRITERS_MAX] = { 0 };
 	size_t most = ms * 1000 / (1000000 / rate) + 2;

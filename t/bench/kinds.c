@@ -190,7 +190,14 @@ int main(int argc, char **argv)
 		BENCH_OPTS(o),
 		OPT_END,
 	};
-	static const struct opt_usage usage = { "kinds", "HOST PORT", "measure one kind of request", opts, 2, 2, false };
+	static const struct opt_usage usage = {
+		.program = "kinds",
+		.operands = "HOST PORT",
+		.what = "measure one kind of request",
+		.opts = opts,
+		.operands_min = 2,
+		.operands_max = 2,
+	};
 	struct sockaddr_storage addr;
 	struct bench_dialect dialect = { &k, request, judge, bench_http_read };
 	struct bench_target t = { .table = "kinds", .addr = (const struct sockaddr *)&addr, .dialect = &dialect };

@@ -340,8 +340,14 @@ int main(int argc, char **argv)
 		         &secondaries),
 		OPT_END,
 	};
-	static const struct opt_usage usage = { "mongoload", "HOST PORT", "put load on MongoDB and measure it", opts, 2,
-		                                2,           false };
+	static const struct opt_usage usage = {
+		.program = "mongoload",
+		.operands = "HOST PORT",
+		.what = "put load on MongoDB and measure it",
+		.opts = opts,
+		.operands_min = 2,
+		.operands_max = 2,
+	};
 	static struct mongo m;
 	struct bench_dialect dialect = { &m, request, judge, read_answer };
 	struct sockaddr_storage addr;

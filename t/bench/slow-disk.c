@@ -195,7 +195,14 @@ int main(int argc, char **argv)
 		OPT_MS(0, "delay", "TIME", "of each read (1ms)", &delay_ms, 0, 60000),
 		OPT_END,
 	};
-	static const struct opt_usage usage = { "slow-disk", "IMAGE MOUNTPOINT", "serve a file with slow reads", opts, 2, 2, false };
+	static const struct opt_usage usage = {
+		.program = "slow-disk",
+		.operands = "IMAGE MOUNTPOINT",
+		.what = "serve a file with slow reads",
+		.opts = opts,
+		.operands_min = 2,
+		.operands_max = 2,
+	};
 	int i, code;
 
 	log_open("slow-disk");

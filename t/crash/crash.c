@@ -332,7 +332,9 @@ int main(int argc, char **argv)
 		OPT_FLAG('k', "keep", "keep the states that fail", &c.keep),
 		OPT_END
 	};
-	const struct opt_usage usage = { "crash", NULL, "check what power cuts leave of a node", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "crash", .what = "check what power cuts leave of a node", .opts = opts
+	};
 
 	log_open("crash");
 	log_limit(getenv("VERBOSE") != NULL ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERR);

@@ -25,7 +25,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		OPT_SIZE('z', "size", "Z", "z", &size, 1, 1 << 30), OPT_CHOICE('c', "choice", "C", "c", &choice, choices),
 		OPT_PAIRS('p', "pair", "P", "p", &pairs), OPT_END
 	};
-	struct opt_usage usage = { "prog", "[A...]", "what", opts, 0, -1, n > 0 && data[0] % 2 == 0 };
+	struct opt_usage usage = {
+		.program = "prog",
+		.operands = "[A...]",
+		.what = "what",
+		.opts = opts,
+		.operands_max = -1,
+		.stop = n > 0 && data[0] % 2 == 0,
+	};
 	char *copy = mem_copy(data, n), *rest = copy, *argv[ARGS_MAX + 1] = { (char *)"prog" };
 	struct buf say = { 0 };
 

@@ -549,7 +549,9 @@ int main(int argc, char **argv)
 		OPT_FLAG('v', "verbose", "say each step", &r.verbose),
 		OPT_END
 	};
-	const struct opt_usage usage = { "kill", NULL, "kill processes of a cluster under load", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "kill", .what = "kill processes of a cluster under load", .opts = opts
+	};
 
 	log_open("kill");
 	opt_parse(&usage, argc, argv);

@@ -340,7 +340,7 @@ int seeds_main(const struct seeds_simulator *s, int argc, char **argv)
 		OPT_FLAG(0, "trace", "tell the story of the seed", &trace),
 		OPT_END
 	};
-	const struct opt_usage usage = { s->name, "", s->about, opts, 0, 0, false };
+	const struct opt_usage usage = { .program = s->name, .operands = "", .what = s->about, .opts = opts };
 
 	opt_parse(&usage, argc, argv);
 	keep_memory();

@@ -36,7 +36,14 @@ static const struct opt opts[] = {
 	OPT_MS(0, "retry", "TIME", "how long to try again", &o.retry_ms, 1, 600000),
 	OPT_END
 };
-static const struct opt_usage usage = { "repo", "URL COMMAND [NAME...]", "use a repository", opts, 2, -1, false };
+static const struct opt_usage usage = {
+	.program = "repo",
+	.operands = "URL COMMAND [NAME...]",
+	.what = "use a repository",
+	.opts = opts,
+	.operands_min = 2,
+	.operands_max = -1,
+};
 
 static void read_stdin(struct buf *b)
 {

@@ -229,7 +229,7 @@ static const struct verb verbs[] = {
 	RIGHTS_OPTS((j).given.rights), \
 	HOLDER_OPTS_TAG((j).given), \
 	OPT_LIST(0, "untag", "KEY", "update: remove this tag", &(j).given.untags), \
-	OPT_FLAG('j', "json", "list, show: one JSON object a line", &(j).json), \
+	OPT_FLAG('j', "json", "list, show: print one JSON object per line", &(j).json), \
 	HOME_OPTS((j).where)
 /* clang-format on */
 
@@ -238,6 +238,8 @@ static int run(struct job *j, const char *program, const struct opt *opts, int a
 	const struct opt_usage usage = {
 		.program = program,
 		.operands = "[list | show NAME | create NAME | update NAME | remove NAME]",
+		.example = j->kind == ACCESS_USER ? "ddb user create alice --read music"
+		                                  : "ddb role create analyst --trust app --read '*'",
 		.opts = opts,
 		.operands_max = -1,
 	};
@@ -260,9 +262,10 @@ int holder_role_run(int argc, char **argv)
 {
 	struct job j = { .kind = ACCESS_ROLE, .given = HOLDER_OPTS_INIT };
 	const struct opt opts[] = {
-		OPT_LIST(0, "trust", "USER", "this user, or role/NAME, may assume the role", &j.given.trusted),
-		OPT_LIST(0, "trust-policy", "FILE", "who may assume the role, in IAM's JSON", &j.given.trust_files),
-		OPT_MS(0, "max-session", "TIME", "the longest session (1h)", &j.given.session_ms,
+		OPT_LIST(0, "trust", "USER", "allow this user, or role/NAME, to assume the role", &j.given.trusted),
+		OPT_LIST(0, "trust-policy", "FILE", "trust policy in IAM JSON: who may assume the role",
+		         &j.given.trust_files),
+		OPT_MS(0, "max-session", "TIME", "maximum session duration (default: 1h)", &j.given.session_ms,
 		       ACCESS_SESSION_S_MIN * 1000, ACCESS_SESSION_S_MAX * 1000),
 		HOLDER_OPTS(j),
 		OPT_END,

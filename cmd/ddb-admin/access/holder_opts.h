@@ -20,7 +20,7 @@ struct holder_opts {
 
 #define HOLDER_OPTS_INIT { .session_ms = VERB_UNSET }
 #define HOLDER_OPTS_TAG(w) \
-	OPT_PAIRS(0, "tag", "KEY=VALUE", "a tag, which policies see as aws:PrincipalTag/KEY", &(w).tags)
+	OPT_PAIRS(0, "tag", "KEY=VALUE", "set a tag, which policies see as aws:PrincipalTag/KEY", &(w).tags)
 
 int holder_opts_check_name(enum access_kind kind, struct bytes name);
 /* Split "user/NAME" or "role/NAME"; any other word is the name of a user. */

@@ -326,11 +326,12 @@ int policy_run(int argc, char **argv)
 	const struct opt opts[] = {
 		RIGHTS_OPTS(j.rights),
 		OPT_STR(0, "index", "NAME", "check: the request reads this index", &j.check.index),
-		OPT_LIST(0, "key", "VALUE", "check: it names this partition key (dynamodb:LeadingKeys)", &j.check.keys),
-		OPT_LIST(0, "attribute", "NAME", "check: it names this attribute (dynamodb:Attributes)",
+		OPT_LIST(0, "key", "VALUE", "check: the request uses this partition key (dynamodb:LeadingKeys)",
+		         &j.check.keys),
+		OPT_LIST(0, "attribute", "NAME", "check: the request uses this attribute (dynamodb:Attributes)",
 		         &j.check.attributes),
-		OPT_LIST(0, "context", "KEY=VALUE", "check: any other condition key", &j.check.context),
-		OPT_FLAG('j', "json", "list, check, mode: one JSON object a line", &j.json),
+		OPT_LIST(0, "context", "KEY=VALUE", "check: set any other condition key", &j.check.context),
+		OPT_FLAG('j', "json", "list, check, mode: print one JSON object per line", &j.json),
 		HOME_OPTS(j.where),
 		OPT_END,
 	};
@@ -338,7 +339,8 @@ int policy_run(int argc, char **argv)
 		.program = "ddb policy",
 		.operands = "[list [HOLDER] | show|put|remove HOLDER [NAME] | check CALLER ACTION [RESOURCE] | mode "
 			    "[MODE]]",
-		.what = "a HOLDER is user/NAME, role/NAME or table/NAME",
+		.what = "HOLDER is user/NAME, role/NAME or table/NAME.",
+		.example = "ddb policy put user/app reports --read music\nddb policy check user/app Query music",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -12,9 +12,9 @@ struct rights {
 
 /* clang-format off */
 #define RIGHTS_OPTS(o) \
-	OPT_LIST(0, "read", "TABLE", "allow reading this table; PREFIX* for several", &(o).read), \
-	OPT_LIST(0, "write", "TABLE", "allow reading and writing this table; PREFIX* for several", &(o).write), \
-	OPT_LIST(0, "policy", "FILE", "a policy in IAM's JSON; - is standard input", &(o).files)
+	OPT_LIST(0, "read", "TABLE", "allow reading this table; PREFIX* matches several", &(o).read), \
+	OPT_LIST(0, "write", "TABLE", "allow reading and writing this table; PREFIX* matches several", &(o).write), \
+	OPT_LIST(0, "policy", "FILE", "read an IAM policy from this JSON file; - is standard input", &(o).files)
 /* clang-format on */
 
 /* Fill the empty buffer out, unless no option is given.  Returns 0, or an exit code after logging why. */

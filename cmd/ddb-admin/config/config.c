@@ -427,14 +427,15 @@ int config_run(int argc, char **argv)
 	};
 	struct job j = { 0 };
 	const struct opt opts[] = {
-		HOME_OPTS(j.where),
 		OPT_FLAG('j', "json", "print one JSON object for each setting", &j.json),
-		OPT_FLAG(0, "force", "set, unset: change the archive although tables need it", &j.force),
+		OPT_FLAG(0, "force", "set, unset: change the archive even if tables depend on it", &j.force),
+		HOME_OPTS(j.where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb config",
 		.operands = "[list | get NAME | set NAME VALUE ... | unset NAME ...]",
+		.example = "ddb config set log-level debug",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -584,12 +584,13 @@ int deploy_run(int argc, char **argv)
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		OPT_MS(0, "watch", "TIME",
-		       "after each process, watch for failures and higher latency for this long (1m)", &j.watch_ms, 0,
-		       86400000),
-		OPT_MS(0, "wait", "TIME", "how long to wait until a process serves, or a node may safely stop (5m)",
-		       &j.wait_ms, 1000, 86400000),
-		OPT_FLAG(0, "stay", "do not roll back when something goes wrong", &j.stay),
-		OPT_FLAG(0, "force", "skip the safety checks, for a cluster that does not work", &j.force),
+		       "how long to watch for errors and higher latency after each restart (default: 1m)", &j.watch_ms,
+		       0, 86400000),
+		OPT_MS(0, "wait", "TIME",
+		       "how long to wait until a process is ready, or a node can stop safely (default: 5m)", &j.wait_ms,
+		       1000, 86400000),
+		OPT_FLAG(0, "stay", "do not roll back after a failure", &j.stay),
+		OPT_FLAG(0, "force", "skip the safety checks; use this if the cluster is already failing", &j.force),
 		OPT_FLAG(0, HANDOVER_OPTION, NULL, &j.formats),
 		HOME_OPTS(where),
 		OPT_END,
@@ -597,6 +598,7 @@ int deploy_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb deploy",
 		.operands = "[VERSION | DIR]",
+		.example = "ddb deploy --watch 10s",
 		.opts = opts,
 		.operands_max = 1,
 	};

@@ -175,13 +175,14 @@ int upgrade_run(int argc, char **argv)
 	struct upgrade j = { 0 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		HOME_OPTS(where),
 		OPT_FLAG('j', "json", "check: print one JSON object", &j.json),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb upgrade",
 		.operands = "check | finish",
+		.example = "ddb upgrade check && ddb upgrade finish",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

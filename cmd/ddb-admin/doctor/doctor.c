@@ -172,14 +172,15 @@ int doctor_run(int argc, char **argv)
 	struct doctor d = { 0 };
 	const char *skip = NULL;
 	const struct opt opts[] = {
+		OPT_STR(0, "skip", "POINT,...", "skip these checks, such as tls,metrics", &skip),
+		OPT_FLAG('j', "json", "print one JSON object per check", &d.json),
+		OPT_FLAG('q', "quiet", "print only the checks that fail or have no result; useful for cron", &d.quiet),
 		HOME_OPTS(where),
-		OPT_STR(0, "skip", "POINT,...", "leave these points out, such as tls,metrics", &skip),
-		OPT_FLAG('j', "json", "one JSON object for each point", &d.json),
-		OPT_FLAG('q', "quiet", "print only the points that fail or are unknown, for cron", &d.quiet),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb doctor",
+		.example = "ddb doctor --skip tls,metrics",
 		.opts = opts,
 	};
 	int code;

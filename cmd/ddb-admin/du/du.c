@@ -221,14 +221,15 @@ int du_run(int argc, char **argv)
 	struct du_job j = { .timeout_ms = 30000, .host = THIS_HOST };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		OPT_MS(0, "timeout", "TIME", "how long other hosts may take to measure (30s)", &j.timeout_ms, 100,
+		OPT_MS(0, "timeout", "TIME", "how long to wait for the other hosts (default: 30s)", &j.timeout_ms, 100,
 		       3600000),
-		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
+		OPT_FLAG('j', "json", "print one JSON object per line", &j.json),
 		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb du",
+		.example = "ddb du",
 		.opts = opts,
 	};
 	int code;

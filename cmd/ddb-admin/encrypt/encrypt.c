@@ -472,22 +472,23 @@ int encrypt_run(int argc, char **argv)
 	};
 	struct job j = { .wait_ms = WAIT_FOREVER };
 	const struct opt opts[] = {
-		HOME_OPTS(j.where),
-		OPT_STR(0, "key-file", "FILE", "on: take the host keys from this file, outside the home",
+		OPT_STR(0, "key-file", "FILE", "on: read the host keys from this file, which is outside the home",
 		        &j.given.file),
-		OPT_STR(0, "key-command", "COMMAND", "on: take them from what this shell command prints",
+		OPT_STR(0, "key-command", "COMMAND", "on: read the host keys from the output of this shell command",
 		        &j.given.command),
-		OPT_MS(0, "wait", "TIME", "on, rotate: wait at most so long for the rewrite", &j.wait_ms, 0,
-		       UINT32_MAX),
-		OPT_FLAG(0, "no-wait", "on, rotate: return once new files get the key", &j.no_wait),
-		OPT_FLAG('y', "yes", "drop-key: do not ask", &j.yes),
-		OPT_FLAG('j', "json", "status: one JSON object", &j.json),
+		OPT_MS(0, "wait", "TIME", "on, rotate: time limit for rewriting the existing files (default: none)",
+		       &j.wait_ms, 0, UINT32_MAX),
+		OPT_FLAG(0, "no-wait", "on, rotate: return as soon as new files use the key", &j.no_wait),
+		OPT_FLAG('y', "yes", "drop-key: do not ask for confirmation", &j.yes),
+		OPT_FLAG('j', "json", "status: print one JSON object", &j.json),
 		OPT_FLAG(0, "at-start", NULL, &j.at_start),
+		HOME_OPTS(j.where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb encrypt",
 		.operands = "[status | new-key FILE | on | rotate | drop-key ID | cat FILE]",
+		.example = "ddb encrypt new-key host.key\nddb encrypt on --key-file host.key",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -273,15 +273,16 @@ int kit_run(int argc, char **argv)
 	};
 	struct kit_job j = { 0 };
 	const struct opt opts[] = {
-		HOME_OPTS(j.where),
 		OPT_STR(0, "merge", "FILE", "save: also keep the keys of this earlier kit", &j.merge),
-		OPT_FLAG(0, "drop-unused", "save: drop the keys that the cluster has retired", &j.drop_unused),
-		OPT_FLAG(0, "force", "load: also into a cluster with another region or account", &j.force),
+		OPT_FLAG(0, "drop-unused", "save: omit the keys that the cluster no longer uses", &j.drop_unused),
+		OPT_FLAG(0, "force", "load: proceed even if the cluster's region or account differs", &j.force),
+		HOME_OPTS(j.where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb kit",
 		.operands = "[check [FILE] | save FILE | load FILE]",
+		.example = "ddb kit save ddb.kit && ddb kit check ddb.kit",
 		.opts = opts,
 		.operands_max = -1,
 	};

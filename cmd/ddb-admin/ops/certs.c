@@ -445,19 +445,19 @@ int certs_run(int argc, char **argv)
 	struct certs c = { .days = 730 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		HOME_OPTS(where),
-		OPT_LAST('o', "out", "DIR", "write the host's files there, and not into this home", &c.out),
-		OPT_LIST(0, "role", "ROLE", "also allow this program on the host: memds, autoadmin, router or gac",
-		         &c.roles),
-		OPT_U64(0, "days", "N", "how long the certificate of a host is valid (730)", &c.days, 1,
+		OPT_LAST('o', "out", "DIR", "write the host's files to this directory instead of the home", &c.out),
+		OPT_LIST(0, "role", "ROLE", "also allow the host to run memds, autoadmin, router or gac", &c.roles),
+		OPT_U64(0, "days", "N", "how long the certificate of a host is valid (default: 730)", &c.days, 1,
 		        CERT_AUTHORITY_DAYS),
-		OPT_FLAG('l', "list", "list the certificates, and create none", &c.list),
-		OPT_FLAG('j', "json", "show them as JSON", &c.json),
+		OPT_FLAG('l', "list", "list the certificates instead of creating one", &c.list),
+		OPT_FLAG('j', "json", "print the list as JSON", &c.json),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb cert",
 		.operands = "[authority | list | host NAME...]",
+		.example = "ddb cert authority\nddb cert host b.example --out b",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -519,20 +519,21 @@ int node_run(int argc, char **argv)
 	struct job j = { 0 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		HOME_OPTS(where),
 		OPT_LAST('z', "zone", "ZONE", "add: the zone of the new node", &j.zone),
-		OPT_LAST(0, "addr", "ADDR", "add: where it listens (unix:run/node-NAME.sock)", &j.addr),
-		OPT_FLAG(0, "cancel", "drain: stop draining, so that the node takes replicas again", &j.cancel),
-		OPT_FLAG(0, "force", "drain: do not wait for the archive, which may get a gap", &j.force),
-		OPT_FLAG(0, "lost", "remove: its disk is permanently lost", &j.lost),
-		OPT_FLAG(0, "no-wait", "do not wait until it is up, empty, or gone", &j.no_wait),
+		OPT_LAST(0, "addr", "ADDR", "add: its listen address (default: unix:run/node-NAME.sock)", &j.addr),
+		OPT_FLAG(0, "cancel", "drain: stop draining, so that the node accepts replicas again", &j.cancel),
+		OPT_FLAG(0, "force", "drain: do not wait for the archive; this may leave a gap in it", &j.force),
+		OPT_FLAG(0, "lost", "remove: declare that the node's disk is permanently lost", &j.lost),
+		OPT_FLAG(0, "no-wait", "do not wait until the node is up, drained or removed", &j.no_wait),
 		OPT_FLAG(0, "dry-run", "balance: only print the plan", &j.dry_run),
-		OPT_FLAG('j', "json", "list, balance: one JSON object a line", &j.json),
+		OPT_FLAG('j', "json", "list, balance: print one JSON object per line", &j.json),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb node",
 		.operands = "[list | add NAME | drain NAME | remove NAME | safe NAME | balance [on|off]]",
+		.example = "ddb node add d --zone a",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -497,18 +497,19 @@ int region_run(int argc, char **argv)
 	struct region_job j = { 0 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		HOME_OPTS(where),
-		OPT_LAST(0, "profile", "NAME", "add: sign calls to the peer with the key of this AWS profile",
+		OPT_LAST(0, "profile", "NAME", "add: sign requests to the remote region with this AWS profile",
 		         &j.profile),
-		OPT_LAST(0, "cacert", "FILE", "add: the authority of the peer's certificate, PEM", &j.cacert),
-		OPT_MS(0, "delay", "TIME", "add: delay replication by so much, for experiments", &j.delay_ms, 0,
+		OPT_LAST(0, "cacert", "FILE", "add: CA certificate of the remote region, in PEM", &j.cacert),
+		OPT_MS(0, "delay", "TIME", "add: delay replication by this time, for testing", &j.delay_ms, 0,
 		       CLUSTER_DELAY_MS_MAX),
-		OPT_FLAG('j', "json", "list: one JSON object a line", &j.json),
+		OPT_FLAG('j', "json", "list: print one JSON object per line", &j.json),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb region",
 		.operands = "[list | add REGION URL[,URL..] | remove REGION | cut REGION | mend REGION]",
+		.example = "ddb region list",
 		.opts = opts,
 		.operands_max = -1,
 	};

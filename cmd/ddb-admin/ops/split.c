@@ -138,14 +138,16 @@ int split_run(int argc, char **argv)
 	struct split_job j = { 0 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		OPT_STR(0, "at", "KEY", "split at this partition key (in the middle of the largest partition)", &j.at),
-		OPT_FLAG(0, "no-wait", "do not wait until it is done", &j.no_wait),
+		OPT_STR(0, "at", "KEY", "split at this partition key (default: the middle of the largest partition)",
+		        &j.at),
+		OPT_FLAG(0, "no-wait", "do not wait for the split to finish", &j.no_wait),
 		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb split",
 		.operands = "TABLE",
+		.example = "ddb split music --at Help",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

@@ -358,20 +358,22 @@ int rescue_run(int argc, char **argv)
 	struct rescue r = { 0 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		HOME_OPTS(where),
-		OPT_FLAG('n', "dry-run", "print the report, and change nothing", &r.dry_run),
+		OPT_FLAG('n', "dry-run", "print the report without changing anything", &r.dry_run),
 		OPT_FLAG('j', "json", "print the report as JSON", &r.json),
-		OPT_FLAG('y', "yes", "do not ask for a confirmation", &r.yes),
-		OPT_FLAG(0, "accept-loss", "go on although this host lacks key ranges; they become empty",
+		OPT_FLAG('y', "yes", "do not ask for confirmation", &r.yes),
+		OPT_FLAG(0, "accept-loss", "continue even if key ranges are lost; they become empty or outdated",
 		         &r.accept_loss),
-		OPT_FLAG(0, "stop-old-hosts", "fence the archive, which stops other hosts even if they still run",
+		OPT_FLAG(0, "stop-old-hosts", "lock the old hosts out of the archive, even if they are still running",
 		         &r.stop_old_hosts),
-		OPT_FLAG(0, "keep-old-hosts", "for a rehearsal on a copy: neither watch nor fence the archive",
+		OPT_FLAG(0, "keep-old-hosts",
+		         "do not check for the old hosts or lock them out; use this to rehearse on a copy",
 		         &r.keep_old_hosts),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb rescue",
+		.example = "ddb rescue --dry-run",
 		.opts = opts,
 	};
 	int code;

@@ -109,16 +109,18 @@ int availability_run(int argc, char **argv)
 	uint64_t days = 1, now = clock_wall_us() / 1000000, day, end;
 	bool json = false;
 	const struct opt opts[] = {
-		OPT_STR('d', "day", "DAY", "the last day: 2026-12-23, yesterday, today (today)", &last),
-		OPT_U64('n', "days", "N", "sum over N days (1)", &days, 1, 400),
+		OPT_STR('d', "day", "DAY", "last day to report, such as 2026-12-23 or yesterday (default: today)",
+		        &last),
+		OPT_U64('n', "days", "N", "report the total of N days (default: 1)", &days, 1, 400),
 		OPT_LAST('b', "below", "PERCENT",
-		         "show only rows with a lower availability, and exit 1 if there are any", &below),
-		OPT_FLAG('j', "json", "one JSON object a line", &json),
+		         "show only rows below this availability, and exit with 1 if there are any", &below),
+		OPT_FLAG('j', "json", "print one JSON object per line", &json),
 		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb availability",
+		.example = "ddb availability --days 7",
 		.opts = opts,
 	};
 	struct sums sums = { NULL, 0, 0 };

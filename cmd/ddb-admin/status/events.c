@@ -202,15 +202,16 @@ int events_run(int argc, char **argv)
 	struct home_opts where = { 0 };
 	const char *since = NULL;
 	const struct opt opts[] = {
-		OPT_U64('n', "last", "N", "only the last N (40)", &j.most, 1, 10000),
-		OPT_STR('s', "since", "TIME", "all events since then: 2026-12-23T16:00:00Z, or 2h", &since),
+		OPT_U64('n', "last", "N", "show only the last N events (default: 40)", &j.most, 1, 10000),
+		OPT_STR('s', "since", "TIME", "show all events since TIME, such as 2h or 2026-12-23T16:00:00Z", &since),
 		OPT_FLAG('f', "follow", "keep printing new events", &j.follow),
-		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
+		OPT_FLAG('j', "json", "print one JSON object per line", &j.json),
 		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb events",
+		.example = "ddb events --since 2h",
 		.opts = opts,
 	};
 	int code;

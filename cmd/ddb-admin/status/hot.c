@@ -418,14 +418,15 @@ int hot_run(int argc, char **argv)
 	struct hot_job j = { .most = 10 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		OPT_U64('n', "keys", "N", "show at most N keys (10)", &j.most, 0, 1000),
-		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
+		OPT_U64('n', "keys", "N", "show at most N keys (default: 10)", &j.most, 0, 1000),
+		OPT_FLAG('j', "json", "print one JSON object per line", &j.json),
 		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb hot",
 		.operands = "[TABLE[/INDEX]]",
+		.example = "ddb hot music",
 		.opts = opts,
 		.operands_max = 1,
 	};

@@ -274,10 +274,10 @@ int limits_run(int argc, char **argv)
 	struct wishes wishes = { 0 };
 	bool json = false;
 	const struct opt opts[] = {
-		OPT_FLAG('j', "json", "one JSON object a line", &json),
-		OPT_LAST(0, "scale-reads", "MIN:MAX[:PERCENT]", "scale the read capacity automatically; or off",
+		OPT_FLAG('j', "json", "print one JSON object per line", &json),
+		OPT_LAST(0, "scale-reads", "MIN:MAX[:PERCENT]", "set auto scaling of read capacity; off disables it",
 		         &wishes.text[0]),
-		OPT_LAST(0, "scale-writes", "MIN:MAX[:PERCENT]", "the same for the write capacity", &wishes.text[1]),
+		OPT_LAST(0, "scale-writes", "MIN:MAX[:PERCENT]", "set auto scaling of write capacity", &wishes.text[1]),
 		OPT_STR(0, "index", "NAME", "scale this global index instead of the table", &wishes.index),
 		HOME_OPTS(where),
 		OPT_END,
@@ -285,6 +285,7 @@ int limits_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb limits",
 		.operands = "[TABLE]",
+		.example = "ddb limits orders --scale-reads 5:100",
 		.opts = opts,
 		.operands_max = 1,
 	};

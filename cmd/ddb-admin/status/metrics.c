@@ -132,13 +132,14 @@ int metrics_run(int argc, char **argv)
 	struct home_opts where = { 0 };
 	bool prometheus = false;
 	const struct opt opts[] = {
-		HOME_OPTS(where),
-		OPT_FLAG(0, "prometheus", "print a prometheus.yml that scrapes all hosts, and loads the alerts",
+		OPT_FLAG(0, "prometheus", "print a prometheus.yml that scrapes all hosts and loads the alert rules",
 		         &prometheus),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb metrics",
+		.example = "ddb metrics | grep ddb_requests_total",
 		.opts = opts,
 	};
 	struct cluster cluster;

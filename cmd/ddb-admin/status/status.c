@@ -119,14 +119,15 @@ int status_run(int argc, char **argv)
 	struct home_opts where = { 0 };
 	bool json = false, quiet = false, verbose = false;
 	const struct opt opts[] = {
+		OPT_FLAG('v', "verbose", "also list all processes, nodes and tables (the default in a pipe)", &verbose),
+		OPT_FLAG('j', "json", "print one JSON object", &json),
+		OPT_FLAG('q', "quiet", "print no tables; the exit status tells whether the cluster is healthy", &quiet),
 		HOME_OPTS(where),
-		OPT_FLAG('v', "verbose", "also show all processes, nodes and tables, as a pipe gets them", &verbose),
-		OPT_FLAG('j', "json", "one JSON object", &json),
-		OPT_FLAG('q', "quiet", "print no tables: the exit status says whether all is well", &quiet),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb status",
+		.example = "ddb status --verbose",
 		.opts = opts,
 	};
 	struct status s = { 0 };

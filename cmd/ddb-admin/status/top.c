@@ -194,15 +194,16 @@ int top_run(int argc, char **argv)
 	struct top_job j = { .interval_ms = 2000, .stop.fd = -1, .screen.resized = -1 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		OPT_MS(0, "interval", "TIME", "time between two updates (2s)", &j.interval_ms, 100, 3600000),
+		OPT_MS(0, "interval", "TIME", "time between updates (default: 2s)", &j.interval_ms, 100, 3600000),
 		OPT_U64('n', "reports", "N", "exit after N updates, and leave them on the screen", &j.reports, 1,
 		        1000000000),
-		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
+		OPT_FLAG('j', "json", "print one JSON object per line", &j.json),
 		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb top",
+		.example = "ddb top --interval 1s --reports 1",
 		.opts = opts,
 	};
 	struct cluster cluster;

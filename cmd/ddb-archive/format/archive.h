@@ -29,7 +29,8 @@ struct archive_options {
 
 /* clang-format off */
 #define ARCHIVE_REPO_OPTS(o) \
-	OPT_LAST(0, "repo", "URL", "dir:PATH or s3://BUCKET[/PREFIX] (from the cluster file)", &(o).repo), \
+	OPT_LAST(0, "repo", "URL", "the archive: dir:PATH or s3://BUCKET[/PREFIX] (default: the cluster's)", \
+	         &(o).repo), \
 	OPT_LAST(0, "endpoint", "URL", "endpoint of an S3 server other than AWS's", &(o).endpoint), \
 	OPT_LAST(0, "region", "NAME", "region of the bucket", &(o).region), \
 	OPT_LAST(0, "profile", "NAME", "AWS profile with the credentials for the bucket", &(o).profile), \
@@ -39,9 +40,10 @@ struct archive_options {
 	OPT_FLAG(0, "path-style", "put the bucket in the URL's path, not in the host name", &(o).path_style)
 
 #define ARCHIVE_OPTS(o) \
-	OPT_LAST(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home), \
+	OPT_HEADING("Options shared by the commands of ddb-archive"), \
+	OPT_LAST(0, "home", "DIR", "the cluster's home directory (default: $DDB_HOME or ~/.ddb)", &(o).home), \
 	ARCHIVE_REPO_OPTS(o), \
-	OPT_STR(0, "key-file", "FILE", "encryption keys (HOME/archive.key, if it exists)", &(o).key_file), \
+	OPT_STR(0, "key-file", "FILE", "encryption keys (default: archive.key in the home, if any)", &(o).key_file), \
 	OPT_SIZE(0, "limit-rate", "BYTES", "transfer at most BYTES per second", &(o).bytes_per_s, 1024, 1ull << 40), \
 	OPT_FLAG('q', "quiet", "print only errors", &(o).quiet), \
 	OPT_FLAG('v', "verbose", "log each step", &(o).verbose)

@@ -4,7 +4,7 @@
 
 #include "format/archive.h"
 
-#define CLUSTERS_OPT(to) OPT_STR(0, "cluster", "ID", "id of a lost cluster in the repository, 32 digits", to)
+#define CLUSTERS_OPT(to) OPT_STR(0, "cluster", "ID", "ID of a lost cluster in the archive, 32 digits", to)
 
 void clusters_check_id(const struct opt_usage *usage, const char *id); /* of that option, or NULL; exits if malformed */
 

@@ -17,7 +17,7 @@ uint64_t history_latest(const struct coverage *c);
 uint64_t history_whole(const struct coverage *c, uint64_t time);
 
 #define HISTORY_INEXACT_OPT(flag) \
-	OPT_FLAG(0, "inexact", "accept a TIME at which timestamps were ahead; writes may be missing", flag)
+	OPT_FLAG(0, "inexact", "accept a TIME when timestamps ran ahead of the clock; writes may be missing", flag)
 
 /*
  * Reject a time that a range of one of these kinds excludes: log the times that are possible, and return

@@ -326,13 +326,15 @@ int address_run(int argc, char **argv)
 	struct job j = { .wait_ms = 30000 };
 	const char *home = NULL;
 	const struct opt opts[] = {
-		OPT_MS(0, "wait", "TIME", "how long to wait for the other hosts (30s)", &j.wait_ms, 100, 86400000),
-		OPT_LAST(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		OPT_MS(0, "wait", "TIME", "how long to wait for the other hosts (default: 30s)", &j.wait_ms, 100,
+		       86400000),
+		OPT_LAST(0, "home", "DIR", "the cluster's home directory (default: $DDB_HOME or ~/.ddb)", &home),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb address",
 		.operands = "[NAME=]HOST[:PORT] ...",
+		.example = "ddb address 10.0.0.7",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = CLUSTER_HOSTS_MAX,

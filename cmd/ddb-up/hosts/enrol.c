@@ -234,12 +234,13 @@ struct given {
 
 /* clang-format off */
 #define COMMON_OPTS(e, g) \
-	OPT_LAST('z', "zone", "ZONE", "what this host fails together with; three zones give three replicas", &(e).zone), \
-	OPT_LAST(0, "name", "NAME", "name of this host and of its first node (that of the zone)", &(e).name), \
-	OPT_STR(0, "secret-file", "FILE", "a shared secret, in place of a token (DDB_SECRET)", &(g).secret_file), \
-	OPT_FLAG(0, "service", "as root: run the host as ddb.service, and store the options as its settings", \
+	OPT_LAST('z', "zone", "ZONE", "availability zone of this host; three zones give three replicas", &(e).zone), \
+	OPT_LAST(0, "name", "NAME", "name of this host and its first node (default: the zone's name)", &(e).name), \
+	OPT_STR(0, "secret-file", "FILE", "use a shared secret instead of a token (default: $DDB_SECRET)", \
+	        &(g).secret_file), \
+	OPT_FLAG(0, "service", "run as ddb.service and save the options as settings; needs root", \
 	         &(e).up.for_service), \
-	OPT_FLAG(0, "foreground", "stay in the foreground, as `ddb up` does, and wait for the others without limit", \
+	OPT_FLAG(0, "foreground", "stay in the foreground, and wait indefinitely for the other hosts", \
 	         &(e).foreground)
 /* clang-format on */
 
@@ -335,17 +336,19 @@ int enrol_init_run(int argc, char **argv)
 	struct enrol e = { .is_init = true, .limits = TOKEN_LIMITS_INIT };
 	struct given g = { 0 };
 	const struct opt opts[] = {
-		OPT_LAST(0, "addr", "HOST[:PORT]", "where other hosts reach this one; it uses six ports (7000)",
-		         &g.addr),
+		OPT_LAST(0, "addr", "HOST[:PORT]",
+		         "address that other hosts connect to; uses six ports (default port: 7000)", &g.addr),
 		COMMON_OPTS(e, g),
 		TOKEN_LIMITS_OPTS(e.limits),
+		OPT_STR(0, "via", "HOST,...", "with a shared secret: join these hosts instead, if one responds",
+		        &g.via),
 		UP_LEVEL_OPT(e.up),
-		OPT_STR(0, "via", "HOST,...", "with a shared secret: join these hosts instead, if one answers", &g.via),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb init",
-		.what = "it also takes options of ddb up",
+		.what = "It also accepts options of ddb up.",
+		.example = "ddb init --zone a --addr 10.0.0.1",
 		.opts = opts,
 	};
 
@@ -358,17 +361,19 @@ int enrol_join_run(int argc, char **argv)
 	struct given g = { 0 };
 	const struct opt opts[] = {
 		OPT_LAST(0, "addr", "HOST[:PORT]",
-		         "where other hosts reach this one (from the route to the cluster; 7000)", &g.addr),
+		         "address that other hosts connect to (default: detected, with port 7000)", &g.addr),
 		COMMON_OPTS(e, g),
-		OPT_STR(0, "token-file", "FILE", "read the token there (DDB_TOKEN)", &g.token_file),
-		OPT_STR(0, "via", "HOST,...", "ask these hosts, and not those in the token", &g.via),
-		OPT_FLAG(0, "no-wait", "return once this host serves, before the data has three replicas", &e.no_wait),
+		OPT_STR(0, "token-file", "FILE", "read the token from this file (default: $DDB_TOKEN)", &g.token_file),
+		OPT_STR(0, "via", "HOST,...", "contact these hosts instead of those in the token", &g.via),
+		OPT_FLAG(0, "no-wait", "return when this host is ready, before the data has three replicas",
+		         &e.no_wait),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb join",
 		.operands = "[TOKEN | -]",
-		.what = "it also takes options of ddb up",
+		.what = "It also accepts options of ddb up.",
+		.example = "ddb join --zone b --token-file token.txt",
 		.opts = opts,
 		.operands_max = 1,
 	};

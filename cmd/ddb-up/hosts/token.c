@@ -263,15 +263,16 @@ int token_run(int argc, char **argv)
 	struct token_job j = { .limits = TOKEN_LIMITS_INIT };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		HOME_OPTS(where),
 		TOKEN_LIMITS_OPTS(j.limits),
 		OPT_STR(0, "secret-file", "FILE", "create: admit hosts that have this shared secret", &j.secret_file),
-		OPT_FLAG('j', "json", "list: one JSON object a line", &j.json),
+		OPT_FLAG('j', "json", "list: print one JSON object per line", &j.json),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb token",
 		.operands = "[create | list | revoke ID]",
+		.example = "ddb token create --uses 1 --ttl 1h",
 		.opts = opts,
 		.operands_max = -1,
 	};

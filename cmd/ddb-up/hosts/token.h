@@ -20,8 +20,10 @@ struct token_limits {
 
 /* clang-format off */
 #define TOKEN_LIMITS_OPTS(l) \
-	OPT_U64(0, "uses", "N", "how many hosts the token admits; 0: any number (5)", &(l).uses, 0, 1000000), \
-	OPT_MS(0, "ttl", "TIME", "how long the token is valid; 0: for ever (24h)", &(l).ttl_ms, 0, 3650 * 86400000ull)
+	OPT_U64(0, "uses", "N", "how many hosts may join; 0 is unlimited (default: 5, or 0 for a shared secret)", \
+	        &(l).uses, 0, 1000000), \
+	OPT_MS(0, "ttl", "TIME", "lifetime of the token; 0 is unlimited (default: 24h, or 0 for a shared secret)", \
+	       &(l).ttl_ms, 0, 3650 * 86400000ull)
 /* clang-format on */
 
 /* A new token for the cluster of this home.  *text gets it as a line. */

@@ -139,13 +139,15 @@ int down_run(int argc, char **argv)
 	struct home_opts where = { 0 };
 	uint64_t wait_ms = 60000;
 	const struct opt opts[] = {
+		OPT_MS(0, "wait", "TIME", "how long to wait for the cluster to stop (default: 60s)", &wait_ms, 0,
+		       86400000),
 		HOME_OPTS(where),
-		OPT_MS(0, "wait", "TIME", "how long to wait until it has stopped (60s)", &wait_ms, 0, 86400000),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb down",
-		.what = "that is all regions of the home, or with --region one of them",
+		.what = "This stops all regions of the home, unless --region selects one.",
+		.example = "ddb down",
 		.opts = opts,
 	};
 	char *home;

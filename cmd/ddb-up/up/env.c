@@ -51,15 +51,15 @@ int env_run(int argc, char **argv)
 	bool sh = false, fish = false, unset = false;
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		HOME_OPTS(where),
-		OPT_FLAG(0, "sh", "for sh, bash, zsh and similar shells (the default)", &sh),
-		OPT_FLAG(0, "fish", "for fish: ddb env --fish | source", &fish),
+		OPT_FLAG(0, "sh", "print commands for sh, bash and zsh (the default)", &sh),
+		OPT_FLAG(0, "fish", "print commands for fish: ddb env --fish | source", &fish),
 		OPT_FLAG('u', "unset", "print commands that remove the settings", &unset),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb env",
-		.what = "example: eval \"$(ddb env)\"",
+		.example = "eval \"$(ddb env)\"",
 		.opts = opts,
 	};
 	struct script script = { 0 };

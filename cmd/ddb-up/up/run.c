@@ -186,19 +186,21 @@ int run_run(int argc, char **argv)
 {
 	struct run_opts w = { .port = "0" };
 	const struct opt opts[] = {
-		OPT_FLAG(0, "isolate", "give each access key and region tables of their own", &w.isolate),
-		OPT_STR(0, "seed", "DIR", "first create the tables and items of these files", &w.seed),
+		OPT_FLAG(0, "isolate", "give each access key and region its own tables", &w.isolate),
+		OPT_STR(0, "seed", "DIR", "create the tables and items in these files at startup", &w.seed),
 		HOME_SEED_OPTS(0, w.seed_opts),
-		OPT_FLAG(0, "replicated", "three replicas on a disk, instead of one in memory", &w.replicated),
-		OPT_LAST('p', "port", "PORT", "listen at this port of 127.0.0.1 (any free one)", &w.port),
-		OPT_LAST(0, "region", "NAME", "the cluster's region (AWS_REGION, us-east-1)", &w.region),
+		OPT_FLAG(0, "replicated", "use three replicas on disk instead of one in memory", &w.replicated),
+		OPT_LAST('p', "port", "PORT", "listen on this port of 127.0.0.1 (default: any free port)", &w.port),
+		OPT_LAST(0, "region", "NAME", "the cluster's region (default: $AWS_REGION or us-east-1)", &w.region),
 		OPT_STR(0, "regions", "A,B,...", "run several regions, for global tables", &w.regions),
-		OPT_LAST(0, "format-level", "N", "start the cluster at this format level (the newest)", &w.level),
+		OPT_LAST(0, "format-level", "N", "start the cluster at this format level (default: the newest)",
+		         &w.level),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb run",
 		.operands = "[--] COMMAND [ARGUMENT...]",
+		.example = "ddb run -- npm test",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,

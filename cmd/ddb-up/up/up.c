@@ -608,7 +608,7 @@ int up_start(struct up *u, const char *home, const char *region)
 
 int up_run(int argc, char **argv)
 {
-	const struct opt_usage usage = { .program = "ddb up" };
+	const struct opt_usage usage = { .program = "ddb up", .example = "ddb up -d && eval \"$(ddb env)\"" };
 	const char *home, *region;
 	struct up u;
 

@@ -422,8 +422,9 @@ void up_settings_record_flags(const struct up *u);
 
 /* --- up_level.c: those that return a code return 0, or an exit code after saying why. */
 
-#define UP_LEVEL_OPT(u)                                                                                                \
-	OPT_U64(0, "format-level", "N", "start a new cluster at this format level, for earlier versions (the newest)", \
+#define UP_LEVEL_OPT(u)                                                                                \
+	OPT_U64(0, "format-level", "N",                                                                \
+	        "create the cluster at this format level, for earlier versions (default: the newest)", \
 	        &(u).level.given, FORMAT_LEVEL_FIRST, FORMAT_LEVEL_LAST)
 
 /* Before anything is written for a new cluster: does --format-level allow the other options? */

@@ -156,29 +156,31 @@ int up_local_run(int argc, char **argv)
 	struct local l = { .port = STARTUP_PORT };
 	struct up u;
 	const struct opt theirs[] = {
-		OPT_ID(0, "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &l.port, 0,
-		       65535),
-		OPT_STR(0, "dbPath", "DIR", "keep the data in DIR/" HOME_NEARBY_LOCAL " (the current directory)",
-		        &l.db_path),
-		OPT_FLAG(0, "inMemory", "sync nothing, and keep no data after the end", &l.in_memory),
-		OPT_STR(0, "cors", "LIST",
-		        "let web pages of these origins send requests, in addition to those of this machine", &l.cors),
+		OPT_ID(0, "port", "PORT", "listen on this port of 127.0.0.1; 0 picks a free one (default: 8000)",
+		       &l.port, 0, 65535),
+		OPT_STR(0, "dbPath", "DIR",
+		        "keep the data in DIR/" HOME_NEARBY_LOCAL " (default: the current directory)", &l.db_path),
+		OPT_FLAG(0, "inMemory", "do not sync to disk, and discard the data on exit", &l.in_memory),
 		OPT_FLAG(0, "sharedDb", "let all access keys and regions share the tables", &u.shared_db),
-		OPT_FLAG(0, "delayTransientStatuses", "no effect: an index is CREATING as long as that takes",
+		OPT_FLAG('d', "detach", "run in the background once the cluster is ready", &u.detach),
+		OPT_STR(0, "cors", "LIST", "allow requests from web pages of these origins, in addition to local ones",
+		        &l.cors),
+		OPT_FLAG(0, "delayTransientStatuses", "ignored: an index is CREATING for as long as it takes to build",
 		         &l.unused),
-		OPT_FLAG(0, "disableTelemetry", "no effect: ddb sends no telemetry", &l.unused),
-		OPT_FLAG(0, "optimizeDbBeforeStartup", "no effect; needs -dbPath", &l.optimize),
-		OPT_LAST(0, "jar", "FILE", "no effect, like java's -D... and -X...", &l.jar),
+		OPT_FLAG(0, "disableTelemetry", "ignored: ddb sends no telemetry", &l.unused),
+		OPT_FLAG(0, "optimizeDbBeforeStartup", "ignored, but requires -dbPath", &l.optimize),
+		OPT_LAST(0, "jar", "FILE", "ignored, as are Java's -D... and -X... options", &l.jar),
 		OPT_END,
 	};
 	const struct opt ours[] = {
-		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
-		OPT_STR(0, "seed", "DIR", "first create the tables and items of these files; implies -sharedDb",
+		OPT_STR(0, "seed", "DIR", "create the tables and items in these files at startup; implies -sharedDb",
 		        &u.seed),
 		HOME_SEED_OPTS(0, u.seed_opts),
-		OPT_FLAG(0, "isolate", "with --seed: no -sharedDb; each key and region gets a copy", &u.isolate),
-		OPT_FLAG(0, "open-to-network", "listen at every address, and serve other machines, too", &u.guard.open),
-		OPT_LIST(0, "host-name", "NAME", "answer to this host name, in addition to private names",
+		OPT_FLAG(0, "isolate", "with --seed: give each key and region its own copy, instead of -sharedDb",
+		         &u.isolate),
+		OPT_FLAG(0, "open-to-network", "listen on all addresses, so that other machines can connect",
+		         &u.guard.open),
+		OPT_LIST(0, "host-name", "NAME", "accept this name in the Host header, in addition to private names",
 		         &u.guard.names),
 		UP_LEVEL_OPT(u),
 		OPT_END,
@@ -186,7 +188,8 @@ int up_local_run(int argc, char **argv)
 	const struct opt opts[] = { OPT_TABLE(theirs), OPT_TABLE(ours), OPT_END };
 	const struct opt_usage usage = {
 		.program = "ddb local",
-		.what = "options take one dash or two",
+		.what = "Options may be written with one dash or two.",
+		.example = "ddb local -dbPath . -sharedDb -port 8000 -d",
 		.opts = opts,
 	};
 	struct up_local_args args;

@@ -148,18 +148,19 @@ int reset_run(int argc, char **argv)
 {
 	struct reset r = { .d = DATA_INIT };
 	const struct opt opts[] = {
-		OPT_FLAG(0, "drop", "drop the tables instead", &r.drop),
-		OPT_STR(0, "seed", "DIR", "then create the tables and load the items of these files", &r.seed),
+		OPT_FLAG(0, "drop", "drop the tables instead of emptying them", &r.drop),
+		OPT_STR(0, "seed", "DIR", "afterwards, create the tables and items in these files", &r.seed),
 		HOME_SEED_OPTS('p', r.seed_opts),
-		OPT_FLAG(0, "no-seed", "do not load the seed that each key gets in this cluster", &r.no_seed),
-		OPT_FLAG('j', "json", "print the names of the tables and the number of deleted items", &r.json),
-		DATA_OPTS(r.d),
+		OPT_FLAG(0, "no-seed", "do not reload the seed that the cluster gives each access key", &r.no_seed),
+		OPT_FLAG('j', "json", "print the table names and the number of deleted items as JSON", &r.json),
+		CLIENT_OPTS_TIMEOUT(r.d.where, "time limit of the whole reset (default: 1h)"),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb reset",
 		.operands = "[TABLE...]",
-		.what = "without a TABLE, all tables",
+		.what = "Without a TABLE, it resets all tables.",
+		.example = "ddb reset music",
 		.opts = opts,
 		.operands_max = -1,
 	};

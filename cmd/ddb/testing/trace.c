@@ -228,19 +228,21 @@ int trace_run(int argc, char **argv)
 	struct home_opts where = { 0 };
 	const char *slow = "0";
 	const struct opt opts[] = {
-		OPT_LIST('t', "table", "NAME", "only requests for this table", &t.tables),
-		OPT_LIST(0, "op", "NAME", "only this operation, such as Query", &t.operations),
-		OPT_LIST(0, "access-key", "ID", "only requests with this access key", &t.keys),
-		OPT_FLAG(0, "errors", "only requests that failed, in whole or in part, or met a fault", &t.errors),
-		OPT_STR(0, "slow", "TIME", "only requests that took at least so long, such as 50ms", &slow),
-		OPT_U64('n', "count", "N", "end after N requests", &t.count, 1, UINT64_MAX),
-		OPT_FLAG('j', "json", "one JSON object a line", &t.json),
+		OPT_LIST('t', "table", "NAME", "show only requests for this table", &t.tables),
+		OPT_LIST(0, "op", "NAME", "show only this operation, such as Query", &t.operations),
+		OPT_LIST(0, "access-key", "ID", "show only requests with this access key", &t.keys),
+		OPT_FLAG(0, "errors", "show only requests that failed, fully or partly, or had a fault injected",
+		         &t.errors),
+		OPT_STR(0, "slow", "TIME", "show only requests that took at least this long, such as 50ms", &slow),
+		OPT_U64('n', "count", "N", "exit after N requests", &t.count, 1, UINT64_MAX),
+		OPT_FLAG('j', "json", "print one JSON object per line", &t.json),
 		NOTIFY_OPT("once new requests will be seen", &t.ready_fd),
 		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb trace",
+		.example = "ddb trace --table music --count 1",
 		.opts = opts,
 	};
 	struct cluster cluster = { 0 };

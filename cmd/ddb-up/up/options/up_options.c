@@ -54,8 +54,8 @@ static const char *help_for_host(const char *option)
 	if (s == NULL || s->group != SETTING_IN_SIZING || s->programs != SETTING_BY_UP)
 		return NULL;
 	if (s->id == SETTING_ROUTERS)
-		return "routers of this host; auto fits them to its cores and memory (auto)";
-	return s->id == SETTING_NODES ? "nodes of this host (auto)" : s->help;
+		return "number of routers; auto fits them to the cores and memory (default: auto)";
+	return s->id == SETTING_NODES ? "number of storage nodes (default: auto)" : s->help;
 }
 
 /* Append the rows of `all` that suit one host of several.  --help shows only those that size the host. */
@@ -111,35 +111,38 @@ static int read_options(struct up *u, struct given *g, const struct opt_usage *o
 	struct settings_opts *settings = settings_opts_new(SETTING_BY_UP);
 	const struct opt any_key[] = { ORIGIN_CHECK_OPTS(u->guard), OPT_END };
 	const struct opt opts[] = {
-		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u->detach),
-		OPT_LAST(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &g->home),
+		OPT_FLAG('d', "detach", "run in the background once the cluster is ready", &u->detach),
+		OPT_LAST(0, "home", "DIR", "the cluster's home directory (default: $DDB_HOME or ~/.ddb)", &g->home),
 		SETTINGS(COMMON),
-		OPT_CHOICE(0, "replicas", "1|3", "replicas of each item, one in each zone (first start only; 3)",
+		OPT_CHOICE(0, "replicas", "1|3", "replicas of each item, one per zone; first start only (default: 3)",
 		           &g->replicas, replica_choices),
 		OPT_LAST(0, "region", "NAME",
-		         "region of a new cluster (AWS_REGION, us-east-1); of several, start only this one",
+		         "region of a new cluster (default: $AWS_REGION or us-east-1), or the one to start",
 		         &g->region),
 		OPT_STR(0, "credentials", "FILE",
 		        "access keys that clients sign with, in the format of ~/.aws/credentials", &u->credentials),
-		OPT_FLAG(0, "in-memory", "for tests: a temporary home with one replica, in which nothing is synced",
+		OPT_FLAG(0, "in-memory", "for tests: use a temporary home with one replica and no syncing to disk",
 		         &u->in_memory),
 		any_key[0],
 		OPT_HEADING("Tests"),
-		OPT_FLAG(0, "ephemeral", "use a temporary home on a disk, and remove it at the end", &u->ephemeral),
-		OPT_FLAG(0, "isolate", "--any-key, and each key and region has its own tables (first start only)",
+		OPT_FLAG(0, "ephemeral", "use a temporary home on disk, and remove it on exit", &u->ephemeral),
+		OPT_FLAG(0, "isolate", "like --any-key, with separate tables per key and region; first start only",
 		         &u->isolate),
-		OPT_STR(0, "seed", "DIR", "with --any-key: first create the tables and items of these files", &u->seed),
+		OPT_STR(0, "seed", "DIR", "with --any-key: create the tables and items in these files at startup",
+		        &u->seed),
 		HOME_SEED_OPTS(0, u->seed_opts),
 		OPT_TABLE(any_key + 1),
-		OPT_HEADING("The first start"),
-		OPT_LAST(0, "account", "ID", "account id in ARNs, 12 digits (" CLUSTER_ACCOUNT ")", &u->account),
+		OPT_HEADING("First start"),
+		OPT_LAST(0, "account", "ID", "account ID in ARNs, 12 digits (default: " CLUSTER_ACCOUNT ")",
+		         &u->account),
 		UP_LEVEL_OPT(*u),
-		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served", &u->new_cluster),
+		OPT_FLAG(0, "new-cluster", "with a hand-written cluster file: declare that no host has run before",
+		         &u->new_cluster),
 		OPT_HEADING("Clients"),
 		SETTINGS(CLIENTS),
 		OPT_HEADING("Throughput"),
 		SETTINGS(THROUGHPUT),
-		OPT_FLAG(0, "throttle", "enforce provisioned capacity from now on, in a home of an earlier version",
+		OPT_FLAG(0, "throttle", "enforce provisioned capacity in a home created by an earlier version",
 		         &u->throttle),
 		OPT_HEADING("Tables"),
 		SETTINGS(TABLES),
@@ -151,18 +154,20 @@ static int read_options(struct up *u, struct given *g, const struct opt_usage *o
 		OPT_STR(0, "encryption-key", "FILE", "encrypt the home from now on, with the host keys in this file",
 		        &u->encryption.given.file),
 		OPT_STR(0, "encryption-key-command", "COMMAND",
-		        "the same, with the keys that this shell command prints", &u->encryption.given.command),
+		        "the same, but read the keys from this shell command's output", &u->encryption.given.command),
 		OPT_HEADING("Archive and verification"),
 		SETTINGS(ARCHIVE),
 		OPT_HEADING("Failover"),
 		SETTINGS(FAILOVER),
 		OPT_HEADING("Several regions"),
 		OPT_STR(0, "regions", "A,B,...", "run several regions behind one port, for global tables", &g->regions),
-		OPT_MS(0, "region-delay", "TIME", "delay replication between these regions by so much, from now on",
+		OPT_MS(0, "region-delay", "TIME", "delay replication between the regions by this time, from now on",
 		       &u->region_delay_ms, 0, CLUSTER_DELAY_MS_MAX),
 		SETTINGS(REGIONS),
-		OPT_HEADING("This command"),
-		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &u->wait_ms, 100, 86400000),
+		OPT_HEADING("Startup"),
+		OPT_MS(0, "wait", "TIME",
+		       "fail if the cluster is not ready in this time (default: 60s with -d, else no limit)",
+		       &u->wait_ms, 100, 86400000),
 		OPT_END,
 	};
 	int first = parse(own, opts, argc, argv);

@@ -279,18 +279,19 @@ int backup_run(int argc, char **argv)
 	const char *name = NULL;
 	bool show = false, system = false, delete = false, no_wait = false, json = false;
 	const struct opt opts[] = {
-		OPT_LAST('n', "name", "NAME", "name of the backup (the table's name)", &name),
-		OPT_FLAG('l', "list", "show the backups, of one table or of all", &show),
+		OPT_LAST('n', "name", "NAME", "name of the backup (default: the table's name)", &name),
+		OPT_FLAG('l', "list", "list the backups of one table or of all tables", &show),
 		OPT_FLAG('s', "system", "with --list: include the system backups of dropped tables", &system),
 		OPT_FLAG(0, "delete", "delete the backup with this ARN", &delete),
 		OPT_FLAG(0, "no-wait", "do not wait until the backup is AVAILABLE", &no_wait),
-		OPT_FLAG('j', "json", "print the API's description of each backup, as a line", &json),
-		DATA_OPTS(d),
+		OPT_FLAG('j', "json", "print each backup's description as a line of JSON", &json),
+		CLIENT_OPTS_TIMEOUT(d.where, "how long to wait for the backup (default: while it makes progress)"),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb backup",
 		.operands = "[TABLE | ARN]",
+		.example = "ddb backup music --name before-cleanup",
 		.opts = opts,
 		.operands_max = 1,
 	};
@@ -382,14 +383,15 @@ int backup_recovery_run(int argc, char **argv)
 	uint64_t days = 0;
 	bool json = false;
 	const struct opt opts[] = {
-		OPT_U64(0, "days", "N", "recovery period in days (35)", &days, 1, 35),
-		OPT_FLAG('j', "json", "print the API's description, also after a change", &json),
+		OPT_U64(0, "days", "N", "recovery period in days (default: 35)", &days, 1, 35),
+		OPT_FLAG('j', "json", "print the description as JSON, also after a change", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb recovery",
 		.operands = "TABLE [on | off]",
+		.example = "ddb recovery music on --days 7",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,

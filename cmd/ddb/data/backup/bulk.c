@@ -151,22 +151,25 @@ int bulk_run(int argc, char **argv)
 	struct data d = DATA_INIT;
 	struct bulk m = { .format = NULL };
 	const struct opt opts[] = {
-		OPT_LAST('f', "format", "FORMAT", "json or ion (by the end of PREFIX, or json)", &m.format),
-		OPT_LAST(0, "compression", "NAME", "gzip, zstd or none (by the end of PREFIX)", &m.compression),
-		OPT_LAST(0, "report", "URL", "s3://BUCKET[/PREFIX] for the report (the bucket of the files)",
+		OPT_LAST('f', "format", "FORMAT", "json or ion (default: from the extension of PREFIX, else json)",
+		         &m.format),
+		OPT_LAST(0, "compression", "NAME", "gzip, zstd or none (default: from the extension of PREFIX)",
+		         &m.compression),
+		OPT_LAST(0, "report", "URL", "s3://BUCKET[/PREFIX] for the report (default: the input's bucket)",
 		         &m.report_url),
-		OPT_U64(0, "rate", "UNITS", "write at most so many units a second, indexes included", &m.rate, RATE_MIN,
-		        INT64_MAX),
+		OPT_U64(0, "rate", "UNITS", "use at most UNITS write units per second, including indexes", &m.rate,
+		        RATE_MIN, INT64_MAX),
 		OPT_FLAG(0, "cancel", "stop the bulk put with this ARN", &m.cancel),
-		OPT_FLAG('l', "list", "show the bulk puts", &m.list),
-		OPT_FLAG(0, "no-wait", "print the bulk put's ARN, and do not wait for its end", &m.no_wait),
-		OPT_FLAG('j', "json", "print the API's description", &m.json),
+		OPT_FLAG('l', "list", "list the bulk puts", &m.list),
+		OPT_FLAG(0, "no-wait", "print the bulk put's ARN without waiting for it to finish", &m.no_wait),
+		OPT_FLAG('j', "json", "print the description as JSON", &m.json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb bulk",
 		.operands = "TABLE s3://BUCKET[/PREFIX] | ARN",
+		.example = "ddb bulk music s3://imports/songs.json",
 		.opts = opts,
 		.operands_max = 2,
 	};

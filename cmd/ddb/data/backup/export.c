@@ -130,7 +130,8 @@ static int dump_locally(int argc, char **argv)
 	struct stat st;
 	int code;
 
-	if (!s3_job_peek(&(struct opt_usage){ "ddb export", "", "", opts, 0, 2, false }, argc, argv, operand) ||
+	if (!s3_job_peek(&(struct opt_usage){ .program = "ddb export", .what = "", .opts = opts, .operands_max = 2 },
+	                 argc, argv, operand) ||
 	    stat(operand[1], &st) != 0 || !S_ISDIR(st.st_mode)) {
 		log_info("without s3://BUCKET this is ddb dump");
 		return dump_run(argc, argv);
@@ -168,21 +169,23 @@ int export_run(int argc, char **argv)
 	const char *format = NULL, *from = NULL, *to = NULL;
 	bool new_image = false, list = false, no_wait = false, json = false, completed = false;
 	const struct opt opts[] = {
-		OPT_LAST('f', "format", "FORMAT", "json or ion (json)", &format),
-		OPT_STR('t', "to-time", "TIME", "point in time: \"10 minutes ago\", 2026-12-23T16:00Z (now)", &to),
-		OPT_STR(0, "incremental-from", "TIME", "export only the changes since TIME: 15 minutes to 24 hours",
-		        &from),
-		OPT_FLAG(0, "new-image", "in an incremental export, leave out the old images", &new_image),
-		OPT_FLAG('l', "list", "show the exports, of one table or of all", &list),
-		OPT_FLAG(0, "no-wait", "print the export's ARN, and do not wait for its end", &no_wait),
-		OPT_FLAG('j', "json", "print the API's description", &json),
+		OPT_LAST('f', "format", "FORMAT", "json or ion (default: json)", &format),
+		OPT_STR('t', "to-time", "TIME",
+		        "point in time, such as \"10 minutes ago\" or 2026-12-23T16:00Z (default: now)", &to),
+		OPT_STR(0, "incremental-from", "TIME",
+		        "export only the changes since TIME, a period of 15 minutes to 24 hours", &from),
+		OPT_FLAG(0, "new-image", "omit the old images from an incremental export", &new_image),
+		OPT_FLAG('l', "list", "list the exports of one table or of all tables", &list),
+		OPT_FLAG(0, "no-wait", "print the export's ARN without waiting for it to finish", &no_wait),
+		OPT_FLAG('j', "json", "print the description as JSON", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb export",
 		.operands = "TABLE s3://BUCKET[/PREFIX] | ARN",
-		.what = "without s3:// this is ddb dump",
+		.what = "With a local path instead of s3://, it works like ddb dump.",
+		.example = "ddb export music s3://exports/today",
 		.opts = opts,
 		.operands_max = 2,
 	};

@@ -191,16 +191,17 @@ int restore_run(int argc, char **argv)
 	struct buf source = { 0 };
 	const struct opt opts[] = {
 		OPT_STR(0, "as", "NAME", "name of the new table", &as),
-		OPT_STR('t', "to-time", "TIME", "point in time: \"10 minutes ago\", 2026-12-23T16:00Z (the latest)",
-		        &when),
+		OPT_STR('t', "to-time", "TIME",
+		        "point in time, such as \"10 minutes ago\" or 2026-12-23T16:00Z (default: the latest)", &when),
 		OPT_FLAG('b', "backup", "restore the newest backup, even if point-in-time recovery is on", &backup),
-		OPT_FLAG(0, "no-wait", "do not wait until it can be used", &no_wait),
+		OPT_FLAG(0, "no-wait", "do not wait until the table is ready", &no_wait),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb restore",
 		.operands = "TABLE | ARN",
+		.example = "ddb restore music --backup --as music-restored",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

@@ -26,9 +26,9 @@ struct definitions_opts {
 };
 
 #define DEFINITIONS_OPTS(o)                                                                                       \
-	OPT_STR(0, "like", "NAME", "which table of the file to use; by default the one called TABLE", &(o).like), \
-		OPT_LIST('p', "parameter", "NAME=VALUE",                                                          \
-	                 "a parameter of a template, or a variable of a serverless.yml", &(o).given.parameters),  \
+	OPT_STR(0, "like", "NAME", "which table in the file to use (default: the one named TABLE)", &(o).like),   \
+		OPT_LIST('p', "parameter", "NAME=VALUE", "set a template parameter or a serverless.yml variable", \
+	                 &(o).given.parameters),                                                                  \
 		OPT_LAST(0, "stage", "NAME", "the stage of a serverless.yml", &(o).given.stage)
 
 /* All is borrowed from the source. */

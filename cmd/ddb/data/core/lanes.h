@@ -25,11 +25,12 @@ struct lanes_opts {
 
 #define LANES_OPTS_INIT { .patience_ms = 300000 }
 
-#define LANES_OPTS(o)                                                                                      \
-	OPT_U64(0, "rate", "N", "at most N items a second", &(o).rate, 1, 1000000),                        \
-		OPT_U64(0, "parallel", "N", "send N requests in parallel (4 batches, or 32 single items)", \
-	                &(o).parallel, 1, POOL_MAX),                                                       \
-		OPT_MS(0, "patience", "TIME", "give up when all items are throttled for this long (5m)",   \
+#define LANES_OPTS(o)                                                                                                  \
+	OPT_U64(0, "rate", "N", "process at most N items per second", &(o).rate, 1, 1000000),                          \
+		OPT_U64(0, "parallel", "N",                                                                            \
+	                "number of parallel requests (default: 4 for batches, 32 for single items)", &(o).parallel, 1, \
+	                POOL_MAX),                                                                                     \
+		OPT_MS(0, "patience", "TIME", "fail if all items are throttled for this long (default: 5m)",           \
 	               &(o).patience_ms, 1, 7 * 86400000ull)
 
 struct lane {

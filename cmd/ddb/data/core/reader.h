@@ -32,19 +32,20 @@ struct reader_opts {
 extern const char *const reader_formats[];
 
 #define READER_TEXT_OPTS(o)                                                                                           \
-	OPT_CHOICE(0, "format", "FORM", "json, csv, tsv, or console for the DynamoDB console's CSV", &(o).format,     \
-	           reader_formats),                                                                                   \
+	OPT_CHOICE(0, "format", "FORM", "input format: json, csv, tsv, or console for the DynamoDB console's CSV",    \
+	           &(o).format, reader_formats),                                                                      \
 		OPT_LAST(0, "separator", "CHAR", "column separator: one character, or the word tab", &(o).separator), \
 		OPT_LAST(0, "delimiter", "CHAR", "the same as --separator", &(o).separator),                          \
 		OPT_LAST(0, "encoding", "NAME", "character encoding, such as cp1252; UTF-8 and UTF-16 are detected",  \
 	                 &(o).encoding)
 
-#define READER_OPTS(o)                                                                                                \
-	READER_TEXT_OPTS(o), OPT_FLAG(0, "decimal-comma", "numbers in rows are written 1.234,5", &(o).decimal_comma), \
-		OPT_FLAG(0, "decimal-point", "numbers in rows are written 1,234.5", &(o).decimal_point),              \
-		OPT_FLAG(0, "infer-types", "cells that look like numbers, booleans or JSON get those types",          \
-	                 &(o).infer_types),                                                                           \
-		OPT_FLAG(0, "short-rows", "rows may lack cells at their end", &(o).short_rows)
+#define READER_OPTS(o)                                                                                      \
+	READER_TEXT_OPTS(o),                                                                                \
+		OPT_FLAG(0, "decimal-comma", "read numbers in CSV and TSV as 1.234,5", &(o).decimal_comma), \
+		OPT_FLAG(0, "decimal-point", "read numbers in CSV and TSV as 1,234.5", &(o).decimal_point), \
+		OPT_FLAG(0, "infer-types", "detect numbers, booleans and JSON in CSV and TSV cells",        \
+	                 &(o).infer_types),                                                                 \
+		OPT_FLAG(0, "short-rows", "allow rows with fewer cells than the header", &(o).short_rows)
 
 struct reader {
 	const char *name;                 /* for messages */

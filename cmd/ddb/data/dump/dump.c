@@ -180,13 +180,13 @@ int dump_run(int argc, char **argv)
 	struct dump o = { .d = DATA_INIT, .segments = 1 };
 	bool plain = false, all = false;
 	const struct opt opts[] = {
-		OPT_FLAG('a', "all", "write all tables, a file each, into a new directory", &all),
-		OPT_FLAG('z', "gzip", "compress, as a name that ends in .gz does", &o.gzip),
-		OPT_FLAG(0, "plain", "items as plain JSON: sets and binary lose their types", &plain),
-		OPT_FLAG(0, "typed", "items with their types (the default)", &o.d.typed),
-		OPT_FLAG(0, "no-schema", "items only", &o.no_schema),
-		OPT_U64(0, "segments", "N", "scan N segments in parallel (1)", &o.segments, 1, POOL_MAX),
-		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",
+		OPT_FLAG('a', "all", "write all tables to a new directory, one file per table", &all),
+		OPT_FLAG('z', "gzip", "compress with gzip (the default if FILE ends in .gz)", &o.gzip),
+		OPT_FLAG(0, "plain", "write plain JSON; sets and binary values lose their types", &plain),
+		OPT_FLAG(0, "typed", "write DynamoDB JSON, which keeps all types (the default)", &o.d.typed),
+		OPT_FLAG(0, "no-schema", "write only the items, without the table's schema", &o.no_schema),
+		OPT_U64(0, "segments", "N", "scan N segments in parallel (default: 1)", &o.segments, 1, POOL_MAX),
+		OPT_FLAG(0, "eventual", "use eventually consistent reads, which cost half but may miss recent writes",
 		         &o.d.eventual),
 		DATA_OPTS(o.d),
 		OPT_END,
@@ -194,6 +194,7 @@ int dump_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb dump",
 		.operands = "TABLE [FILE | -] | --all DIRECTORY",
+		.example = "ddb dump music music.json.gz",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,

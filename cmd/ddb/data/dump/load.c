@@ -153,15 +153,14 @@ int load_run(int argc, char **argv)
 	struct loader l = LOAD_INIT;
 	bool all = false;
 	const struct opt opts[] = {
-		OPT_FLAG('a', "all", "load all tables of a directory of dumps, a model or a template", &all),
-		DEFINITIONS_OPTS(l.source),
-		OPT_FLAG(0, "changes",
-		         "the lines are changes, as ddb tail prints them: keep a copy of that table up to date",
+		READER_OPTS(l.form),
+		OPT_FLAG('a', "all", "load all tables from a directory of dumps, a model or a template", &all),
+		OPT_FLAG(0, "changes", "apply changes in the format of ddb tail, to keep a copy up to date",
 		         &l.changes),
 		LANES_OPTS(l.pace),
-		OPT_LAST(0, "rejects", "FILE", "write refused lines to this file", &l.rejects),
+		OPT_LAST(0, "rejects", "FILE", "write rejected lines to this file", &l.rejects),
 		OPT_U64(0, "from", "LINE", "resume at this line of the input", &l.from, 1, UINT64_MAX),
-		READER_OPTS(l.form),
+		DEFINITIONS_OPTS(l.source),
 		DATA_TYPED(l.d),
 		DATA_OPTS(l.d),
 		OPT_END,
@@ -169,6 +168,7 @@ int load_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb load",
 		.operands = "TABLE [FILE... | -] | --all DIRECTORY | --all FILE",
+		.example = "ddb load music songs.csv --infer-types",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,

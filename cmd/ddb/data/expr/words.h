@@ -25,9 +25,10 @@ struct words {
 	struct buf remarks; /* so far, with buf_lenbytes */
 };
 
-#define WORDS_OPTS(w)                                                                               \
-	OPT_PAIRS(0, "value", ":NAME=VALUE", "a value that expressions use as :NAME", &(w).values), \
-		OPT_PAIRS(0, "name", "#NAME=ATTR", "an attribute that expressions use as #NAME", &(w).names)
+#define WORDS_OPTS(w)                                                                                                 \
+	OPT_PAIRS(0, "value", ":NAME=VALUE", "define the placeholder :NAME for a value in expressions", &(w).values), \
+		OPT_PAIRS(0, "name", "#NAME=ATTR", "define the placeholder #NAME for an attribute in expressions",    \
+	                  &(w).names)
 
 /* From here to words_fini, the refusals that d logs have the user's text in place of generated aliases. */
 int words_begin(struct words *words, struct data *d);

@@ -138,22 +138,24 @@ int get_run(int argc, char **argv)
 	uint64_t wait_ms = WAIT_UNSET;
 	bool eventual = false, consistent = false;
 	const struct opt opts[] = {
-		OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &select),
-		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",
-		         &eventual),
-		OPT_FLAG(0, "consistent", "strongly consistent read (the default)", &consistent),
-		OPT_MS(0, "wait", "TIME", "look again for so long if the item is missing (0; in a global table 1s)",
-		       &wait_ms, 0, 86400000),
-		OPT_PAIRS(0, "name", "#NAME=ATTR", "an attribute that --select has as #NAME", &g.words.names),
-		OUTPUT_OPTS(g.out),
-		KEYED_OPTS(g.many),
+		OPT_STR('s', "select", "PATHS", "print only these attributes, such as a,b.c,d[0]", &select),
 		DATA_TYPED(g.d),
+		OUTPUT_OPTS(g.out),
+		OPT_FLAG(0, "eventual", "use eventually consistent reads, which cost half but may miss recent writes",
+		         &eventual),
+		OPT_FLAG(0, "consistent", "use a strongly consistent read (the default)", &consistent),
+		OPT_MS(0, "wait", "TIME", "how long to wait for a missing item (default: 0, or 1s in a global table)",
+		       &wait_ms, 0, 86400000),
+		OPT_PAIRS(0, "name", "#NAME=ATTR", "define the placeholder #NAME for an attribute in --select",
+		          &g.words.names),
+		KEYED_OPTS(g.many),
 		DATA_OPTS(g.d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb get",
 		.operands = OPERANDS,
+		.example = "ddb get music Help --select year",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 3,
@@ -200,8 +202,9 @@ int get_del_run(int argc, char **argv)
 	struct opt_list conditions = { .n = 0 };
 	bool want = false;
 	const struct opt opts[] = {
-		OPT_LIST(0, "if", "CONDITION", "only if the item matches; exit 1 if not", &conditions),
-		OPT_FLAG(0, "return", "print the item that was there; exit 1 if there was none", &want),
+		OPT_LIST(0, "if", "CONDITION", "proceed only if the item meets this condition; else exit with 1",
+		         &conditions),
+		OPT_FLAG(0, "return", "print the deleted item; exit with 1 if there was none", &want),
 		WORDS_OPTS(g.words),
 		KEYED_OPTS(g.many),
 		DATA_TYPED(g.d),
@@ -211,6 +214,7 @@ int get_del_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb del",
 		.operands = OPERANDS,
+		.example = "ddb del music Help",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 3,

@@ -20,10 +20,9 @@ struct keyed_job {
 	bool hidden[KEY_PARTS_MAX]; /* this part of the key is selected only to tell the items apart */
 };
 
-#define KEYED_OPTS(j)                                                                                           \
-	OPT_FLAG(0, "stdin", "read keys from standard input: items as JSON, CSV or TSV, or a key on each line", \
-	         &(j).on),                                                                                      \
-		OPT_FLAG(0, "stdin=raw", "the same, but each line is a key as it stands", &(j).input.raw),      \
+#define KEYED_OPTS(j)                                                                                                \
+	OPT_FLAG(0, "stdin", "read keys from standard input: JSON, CSV or TSV items, or one key per line", &(j).on), \
+		OPT_FLAG(0, "stdin=raw", "like --stdin, but take each line literally as a key", &(j).input.raw),     \
 		READER_TEXT_OPTS((j).input.form), LANES_OPTS((j).pace)
 
 /* d is described, and out has begun.  Returns the command's exit code.  After a signal it does not return. */

@@ -87,7 +87,8 @@ int put_run(int argc, char **argv)
 	struct opt_list conditions = { .n = 0 };
 	const char *from;
 	const struct opt opts[] = {
-		OPT_LIST(0, "if", "CONDITION", "only if the existing item matches; exit 1 if not", &conditions),
+		OPT_LIST(0, "if", "CONDITION", "write only if the existing item meets this condition; else exit with 1",
+		         &conditions),
 		WORDS_OPTS(words),
 		READER_OPTS(p.form),
 		DATA_TYPED(p.d),
@@ -97,6 +98,7 @@ int put_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb put",
 		.operands = "TABLE [FILE | - | JSON]",
+		.example = "ddb put music '{\"song\": \"Girl\", \"year\": 1965}'",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,

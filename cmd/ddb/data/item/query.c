@@ -108,7 +108,7 @@ int query_run(int argc, char **argv)
 	struct reading r = READING_INIT;
 	bool reverse = false;
 	const struct opt opts[] = {
-		OPT_FLAG('r', "reverse", "in descending order of the sort key", &reverse),
+		OPT_FLAG('r', "reverse", "return items in descending order of the sort key", &reverse),
 		READING_OPTS(r),
 		DATA_TYPED(d),
 		DATA_OPTS(d),
@@ -117,6 +117,7 @@ int query_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb query",
 		.operands = "TABLE KEY... [SORT | '> SORT' | begins_with TEXT | between A B]",
+		.example = "ddb query orders ann '> 100' --reverse --limit 10",
 		.opts = opts,
 		.operands_min = 2,
 		.operands_max = -1,

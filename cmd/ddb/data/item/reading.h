@@ -23,16 +23,16 @@ struct reading {
 
 #define READING_INIT { .select = NULL }
 
-#define READING_OPTS(r)                                                                                            \
-	OPT_LIST('f', "filter", "CONDITION", "only items that match: \"n > 3 or a = 'b'\"", &(r).filters),         \
-		OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &(r).select),           \
-		OPT_U64('n', "limit", "N", "print at most N items", &(r).out.limit, 1, UINT64_MAX),                \
-		OPT_FLAG('c', "count", "print only the number of items", &(r).count), OUTPUT_OPTS((r).out),        \
-		OPT_STR('i', "index", "NAME", "read this index", &(r).index),                                      \
-		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes", \
-	                 &(r).eventual),                                                                           \
-		OPT_FLAG(0, "consistent", "strongly consistent reads (the default, except on a global index)",     \
-	                 &(r).consistent),                                                                         \
+#define READING_OPTS(r)                                                                                                \
+	OPT_LIST('f', "filter", "CONDITION", "print only matching items, such as \"n > 3 or a = 'b'\"", &(r).filters), \
+		OPT_STR('s', "select", "PATHS", "print only these attributes, such as a,b.c,d[0]", &(r).select),       \
+		OPT_U64('n', "limit", "N", "print at most N items", &(r).out.limit, 1, UINT64_MAX),                    \
+		OPT_STR('i', "index", "NAME", "read this index", &(r).index),                                          \
+		OPT_FLAG('c', "count", "print only the number of items", &(r).count), OUTPUT_OPTS((r).out),            \
+		OPT_FLAG(0, "eventual", "use eventually consistent reads, which cost half but may miss recent writes", \
+	                 &(r).eventual),                                                                               \
+		OPT_FLAG(0, "consistent", "use strongly consistent reads (the default, except on a global index)",     \
+	                 &(r).consistent),                                                                             \
 		WORDS_OPTS((r).words)
 
 /*

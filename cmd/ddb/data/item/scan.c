@@ -9,7 +9,7 @@ int scan_run(int argc, char **argv)
 	struct reading r = READING_INIT;
 	uint64_t segments = 1;
 	const struct opt opts[] = {
-		OPT_U64(0, "segments", "N", "scan N segments in parallel (1)", &segments, 1, POOL_MAX),
+		OPT_U64(0, "segments", "N", "scan N segments in parallel (default: 1)", &segments, 1, POOL_MAX),
 		READING_OPTS(r),
 		DATA_TYPED(d),
 		DATA_OPTS(d),
@@ -18,6 +18,7 @@ int scan_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb scan",
 		.operands = "TABLE",
+		.example = "ddb scan music --filter 'year < 1968' --table",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

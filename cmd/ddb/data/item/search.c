@@ -241,13 +241,13 @@ int search_run(int argc, char **argv)
 	struct search s = { .d = DATA_INIT, .r = READING_INIT, .score = "_score", .top = 10 };
 	const struct opt opts[] = {
 		OPT_STR('i', "index", "NAME", "the vector index, if the table has several", &s.index),
-		OPT_U64('n', "top", "N", "print the N nearest items (10)", &s.top, 1, TOP_MAX),
+		OPT_U64('n', "top", "N", "print the N nearest items (default: 10)", &s.top, 1, TOP_MAX),
 		OPT_U64(0, "limit", "N", "the same as --top", &s.top, 1, TOP_MAX),
-		OPT_STR(0, "hash", "VALUE", "the value of the index's HASH attribute", &s.hash),
-		OPT_LIST('f', "filter", "CONDITION", "only items that match, by the index's filter attributes",
-		         &s.r.filters),
-		OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &s.r.select),
-		OPT_LAST(0, "score", "NAME", "print the score as this attribute (_score)", &s.score),
+		OPT_STR(0, "hash", "VALUE", "search the items with this value of the index's HASH attribute", &s.hash),
+		OPT_LIST('f', "filter", "CONDITION",
+		         "search only the items that match, using the index's filter attributes", &s.r.filters),
+		OPT_STR('s', "select", "PATHS", "print only these attributes, such as a,b.c,d[0]", &s.r.select),
+		OPT_LAST(0, "score", "NAME", "print the score as this attribute (default: _score)", &s.score),
 		OUTPUT_OPTS(s.r.out),
 		WORDS_OPTS(s.r.words),
 		DATA_TYPED(s.d),
@@ -257,6 +257,7 @@ int search_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb search",
 		.operands = "TABLE [VECTOR | FILE | -]",
+		.example = "ddb search books '[0.9, 0.1]' --top 3",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,

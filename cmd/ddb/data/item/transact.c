@@ -311,7 +311,8 @@ int transact_run(int argc, char **argv)
 	struct transact t = { .d = DATA_INIT };
 	const char *token = NULL;
 	const struct opt opts[] = {
-		OPT_LAST(0, "token", "TEXT", "idempotency token; a repeat within ten minutes has no effect", &token),
+		OPT_LAST(0, "token", "TEXT",
+		         "idempotency token; repeating the transaction within ten minutes has no effect", &token),
 		DATA_TYPED(t.d),
 		DATA_OPTS(t.d),
 		OPT_END,
@@ -319,7 +320,8 @@ int transact_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb transact",
 		.operands = "[FILE | -]",
-		.what = "up to 100 actions, one a line, as {\"put\":\"t\",\"item\":{...}}",
+		.what = "The input has up to 100 actions, one per line: put, update, delete, check or get.",
+		.example = "echo '{\"put\": \"music\", \"item\": {\"song\": \"Girl\"}}' | ddb transact",
 		.opts = opts,
 		.operands_max = 1,
 	};

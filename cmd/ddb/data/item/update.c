@@ -66,7 +66,8 @@ int update_run(int argc, char **argv)
 	bool want = false, once = false, found;
 	const struct opt opts[] = {
 		OPT_LIST(0, "set", "ATTR=VALUE", "set an attribute; VALUE is JSON, or else a string", &sets),
-		OPT_LIST(0, "if", "CONDITION", "only if the item matches; exit 1 if not", &conditions),
+		OPT_LIST(0, "if", "CONDITION", "proceed only if the item meets this condition; else exit with 1",
+		         &conditions),
 		OPT_FLAG(0, "return", "print the updated item", &want),
 		OPT_FLAG(0, "once", "do not retry, so that the write cannot be applied twice", &once),
 		WORDS_OPTS(words),
@@ -77,6 +78,7 @@ int update_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb update",
 		.operands = "TABLE KEY [SORT] [EXPRESSION]",
+		.example = "ddb update music Help --set plays=1 --return",
 		.opts = opts,
 		.operands_min = 2,
 		.operands_max = 4,

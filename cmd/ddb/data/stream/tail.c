@@ -285,12 +285,13 @@ int tail_run(int argc, char **argv)
 {
 	struct tail t = { .d = DATA_INIT, .stop.fd = -1, .ready_fd = NOTIFY_NO_FD };
 	const struct opt opts[] = {
-		OPT_STR(0, "from", "WHERE", "now (the default), start, or after this SequenceNumber", &t.from),
+		OPT_STR(0, "from", "WHERE", "where to begin: now, start, or after this SequenceNumber (default: now)",
+		        &t.from),
 		OPT_LAST(0, "state", "FILE", "save the position in this file, and resume from it", &t.state),
-		OPT_FLAG(0, "once", "exit after printing the changes so far", &t.once),
-		OPT_FLAG(0, "plain", "items as plain JSON: sets and binary lose their types", &t.plain),
-		OPT_FLAG(0, "enable", "give the table a stream if it has none", &t.enable),
-		OPT_FLAG(0, "skip-lost", "report changes that the cluster has lost, and go on after them",
+		OPT_FLAG(0, "once", "exit after printing the existing changes", &t.once),
+		OPT_FLAG(0, "plain", "write plain JSON; sets and binary values lose their types", &t.plain),
+		OPT_FLAG(0, "enable", "enable a stream on the table if it has none", &t.enable),
+		OPT_FLAG(0, "skip-lost", "report changes that the cluster has lost, and continue after them",
 		         &t.skip_lost),
 		OPT_FLAG('q', "quiet", "log only errors", &t.quiet),
 		NOTIFY_OPT("once new changes will be seen", &t.ready_fd),
@@ -300,6 +301,7 @@ int tail_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb tail",
 		.operands = "TABLE|STREAM-ARN",
+		.example = "ddb tail music --enable --from start --once",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

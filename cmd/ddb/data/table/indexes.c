@@ -421,21 +421,25 @@ int indexes_run(int argc, char **argv)
 	bool no_wait = false, json = false, vector = false;
 	int distance = -1;
 	const struct opt opts[] = {
-		OPT_FLAG(0, "vector", "a vector index, NAME=ATTRIBUTE; see ddb-search(1)", &vector),
-		OPT_U64(0, "dimensions", "N", "the length of its vectors (that in the items)", &v.dimensions, 1,
-		        VECTOR_DIMENSIONS_MAX),
-		OPT_CHOICE(0, "distance", "NAME", "cosine, euclidean or dot-product (cosine)", &distance, distances),
-		OPT_STR(0, "hash", "ATTR:TYPE", "each search is for one value of this attribute", &v.hash),
-		OPT_LIST(0, "filter", "ATTR:TYPE", "searches can have conditions on this attribute", &v.filters),
-		OPT_LAST(0, "provisioned", "R:W", "provisioned capacity units (those of the table)", &provisioned),
-		OPT_FLAG(0, "no-wait", "do not wait until it can be used, or is gone", &no_wait),
+		OPT_LAST(0, "provisioned", "R:W", "provisioned read and write capacity units (default: the table's)",
+		         &provisioned),
+		OPT_FLAG(0, "no-wait", "do not wait for the change to finish", &no_wait),
 		OPT_FLAG('j', "json", "print each index's description as a line of JSON", &json),
+		OPT_FLAG(0, "vector", "add a vector index, given as NAME=ATTRIBUTE; see ddb-search(1)", &vector),
+		OPT_U64(0, "dimensions", "N", "length of the vectors (default: taken from the items)", &v.dimensions, 1,
+		        VECTOR_DIMENSIONS_MAX),
+		OPT_CHOICE(0, "distance", "NAME", "cosine, euclidean or dot-product (default: cosine)", &distance,
+		           distances),
+		OPT_STR(0, "hash", "ATTR:TYPE",
+		        "partition the vector index by this attribute; a search names one value", &v.hash),
+		OPT_LIST(0, "filter", "ATTR:TYPE", "allow vector searches to filter on this attribute", &v.filters),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb index",
 		.operands = "TABLE [list | add NAME=KEY:TYPE/SORT:TYPE | drop NAME]",
+		.example = "ddb index music add by-year=year:N",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,

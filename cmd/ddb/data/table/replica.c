@@ -407,9 +407,9 @@ int replica_run(int argc, char **argv)
 	struct data d = DATA_INIT;
 	bool no_wait = false, json = false, lost = false, keep = false;
 	const struct opt opts[] = {
-		OPT_FLAG(0, "keep", "remove: leave the replica as a plain table, with its items", &keep),
-		OPT_FLAG(0, "lost", "remove: the region is lost for good, so do not wait for its last writes", &lost),
-		OPT_FLAG(0, "no-wait", "do not wait until it can be used, or is gone", &no_wait),
+		OPT_FLAG(0, "keep", "remove: keep the replica and its items as a regular table", &keep),
+		OPT_FLAG(0, "lost", "remove: the region is permanently lost; do not wait for its last writes", &lost),
+		OPT_FLAG(0, "no-wait", "do not wait for the change to finish", &no_wait),
 		OPT_FLAG('j', "json", "list each replica as a line of JSON", &json),
 		DATA_OPTS(d),
 		OPT_END,
@@ -417,6 +417,7 @@ int replica_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb replica",
 		.operands = "TABLE [list | add REGION | remove REGION]",
+		.example = "ddb replica music add eu-west-1",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,

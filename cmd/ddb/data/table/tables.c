@@ -207,6 +207,7 @@ int tables_desc_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb desc",
 		.operands = "TABLE",
+		.example = "ddb desc music",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
@@ -328,13 +329,14 @@ int tables_run(int argc, char **argv)
 	struct tables_names names = { NULL, 0 };
 	bool wide = false, json = false;
 	const struct opt opts[] = {
-		OPT_FLAG('l', "long", "with state, keys and size", &wide),
+		OPT_FLAG('l', "long", "also show each table's status, keys and size", &wide),
 		OPT_FLAG('j', "json", "print each table's description as a line of JSON", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb tables",
+		.example = "ddb tables --long",
 		.opts = opts,
 	};
 	int code;
@@ -364,14 +366,15 @@ int tables_drop_run(int argc, char **argv)
 	struct data d = DATA_INIT;
 	bool yes = false, no_wait = false;
 	const struct opt opts[] = {
-		OPT_FLAG('y', "yes", "do not ask", &yes),
-		OPT_FLAG(0, "no-wait", "do not wait until it is gone", &no_wait),
+		OPT_FLAG('y', "yes", "do not ask for confirmation", &yes),
+		OPT_FLAG(0, "no-wait", "do not wait until the table is deleted", &no_wait),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb drop",
 		.operands = "TABLE",
+		.example = "ddb drop music --yes",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

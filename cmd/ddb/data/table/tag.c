@@ -93,7 +93,7 @@ int tag_run(int argc, char **argv)
 	bool json = false, stream = false;
 	const struct opt opts[] = {
 		OPT_LIST('r', "remove", "KEY", "remove this tag", &removed),
-		OPT_FLAG(0, "stream", "the tags of the table's latest stream, not the table's", &stream),
+		OPT_FLAG(0, "stream", "use the tags of the table's latest stream instead", &stream),
 		OPT_FLAG('j', "json", "list each tag as a line of JSON, also after a change", &json),
 		DATA_OPTS(d),
 		OPT_END,
@@ -101,6 +101,7 @@ int tag_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb tag",
 		.operands = "TABLE [list | [add] KEY=VALUE... | remove KEY...]",
+		.example = "ddb tag music add team=web",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,
@@ -162,15 +163,16 @@ int tag_ttl_run(int argc, char **argv)
 	bool off = false, yes = false, json = false;
 	const struct opt opts[] = {
 		OPT_FLAG(0, "off", "turn time to live off", &off),
-		OPT_FLAG('y', "yes", "ATTRIBUTE is meant, even if it is a word such as off", &yes),
-		OPT_FLAG('j', "json", "print the API's description, also after a change", &json),
+		OPT_FLAG('y', "yes", "accept an ATTRIBUTE named like a keyword, such as off", &yes),
+		OPT_FLAG('j', "json", "print the description as JSON, also after a change", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb ttl",
 		.operands = "TABLE [ATTRIBUTE | --off]",
-		.what = "the attribute holds the time of expiry, in seconds since 1970",
+		.what = "ATTRIBUTE contains each item's expiry time, in seconds since 1970.",
+		.example = "ddb ttl music expires",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,

@@ -116,9 +116,9 @@ int warming_run(int argc, char **argv)
 	struct signals stop = { .fd = -1 };
 	bool no_wait = false, json = false;
 	const struct opt opts[] = {
-		OPT_STR('i', "index", "NAME", "of this global index", &index),
-		OPT_U64(0, "read", "N", "raise it to N read units a second", &read, 1, CREATE_UNITS_MAX),
-		OPT_U64(0, "write", "N", "raise it to N write units a second", &write, 1, CREATE_UNITS_MAX),
+		OPT_STR('i', "index", "NAME", "apply to this global index instead of the table", &index),
+		OPT_U64(0, "read", "N", "raise it to N read units per second", &read, 1, CREATE_UNITS_MAX),
+		OPT_U64(0, "write", "N", "raise it to N write units per second", &write, 1, CREATE_UNITS_MAX),
 		OPT_FLAG(0, "no-wait", "do not wait until the partitions are split", &no_wait),
 		OPT_FLAG('j', "json", "print the warm throughput as JSON", &json),
 		DATA_OPTS(d),
@@ -127,7 +127,8 @@ int warming_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb warm",
 		.operands = "TABLE",
-		.what = "the table is then split before the load comes",
+		.what = "Raising it splits the table into more partitions before the load arrives.",
+		.example = "ddb warm music --write 5000",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

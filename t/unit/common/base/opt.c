@@ -32,7 +32,9 @@ static const struct opt opts[] = {
 	OPT_FLAG(0, "secret", NULL, &v.nine),
 	OPT_END
 };
-static const struct opt_usage usage = { "prog", "A [B]", "do a thing", opts, 1, 2, false };
+static const struct opt_usage usage = {
+	.program = "prog", .operands = "A [B]", .what = "do a thing", .opts = opts, .operands_min = 1, .operands_max = 2
+};
 
 static struct buf said;
 static char *args[32];
@@ -129,7 +131,15 @@ TEST(two_dashes_end_the_options)
 
 TEST(a_sub_command_stops)
 {
-	static const struct opt_usage u = { "prog", "COMMAND [ARG...]", "run", opts, 1, -1, true };
+	static const struct opt_usage u = {
+		.program = "prog",
+		.operands = "COMMAND [ARG...]",
+		.what = "run",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = -1,
+		.stop = true,
+	};
 	int i = read_words(&u, "-a get -b x");
 
 	CHECK_INT(i, 2);
@@ -193,6 +203,21 @@ TEST(lists_are_capped)
 	CHECK_STR(why(), "--peer: given more than 64 times");
 }
 
+TEST(an_example_precedes_the_options)
+{
+	const struct opt_usage u = { .program = "prog", .what = "do a thing", .example = "prog a\nprog b" };
+
+	CHECK_INT(read_words(&u, "--help"), OPT_TOLD);
+	CHECK_STR(why(), "usage: prog [OPTION...]\n"
+			 "do a thing\n"
+			 "\n"
+			 "example: prog a\n"
+			 "         prog b\n"
+			 "\n"
+			 "  -h, --help     print this help and exit\n"
+			 "      --version  print the version and exit\n");
+}
+
 TEST(help_and_version_come_from_the_table)
 {
 	CHECK_INT(read_words(&usage, "--help"), OPT_TOLD);
@@ -208,7 +233,7 @@ TEST(help_and_version_come_from_the_table)
 			 "      --lease TIME    how long\n"
 			 "      --a-very-long-option-name BYTES\n"
 			 "                      how large\n"
-			 "  -h, --help          print this and exit\n"
+			 "  -h, --help          print this help and exit\n"
 			 "      --version       print the version and exit\n");
 	CHECK_INT(read_words(&usage, "-ah"), OPT_TOLD);
 	CHECK_INT(read_words(&usage, "--version"), OPT_TOLD);
