@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "aws/profile.h"
+#include "base/escape.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -15,8 +16,11 @@
 #include "base/out.h"
 #include "base/spawn.h"
 #include "base/version.h"
+#include "cli/quote.h"
 #include "client/client_find.h"
+#include "grammar/pipeline.h"
 #include "grammar/target.h"
+#include "home/home.h"
 #include "home/home_region.h"
 #include "os/reaper.h"
 
@@ -186,6 +190,40 @@ static void exec_as_command(const char *suffix, int argc, char **argv)
 	command_exec("ddb", words);
 }
 
+/*
+ * If a pipeline does the job of the unknown command argv[0], print that and exit.  The pipeline repeats the global
+ * options, also those after the command: without them it would copy or empty a table of another server.
+ */
+static void suggest_pipeline(const struct opt_usage *global, int argc, char **argv)
+{
+	const struct opt_usage usage = {
+		.program = global->program, .what = "", .opts = global->opts, .operands_max = -1
+	};
+	struct buf ignored = { 0 }, ddb = { 0 }, text = { 0 }, shown = { 0 };
+	int first = opt_read(&usage, argc, argv, &ignored);
+	char *program = home_program();
+
+	if (first < 0) /* another option may restrict the items, so the user's tables are left out */
+		first = argc;
+	buf_str(&ddb, program);
+	for (const struct opt *o = usage.opts; o->type != OPT_TYPE_END; o++)
+		if (*o->to.str != NULL) {
+			buf_fmt(&ddb, " --%s ", o->name);
+			quote_sh(&ddb, *o->to.str);
+		}
+	buf_u8(&ddb, 0);
+	buf_fmt(&text, "%s: unknown command \"%s\"; nothing was done\n", usage.program, argv[0]);
+	if (pipeline_suggest(&text, argv[0], (const char *)ddb.p, argv + first, (size_t)(argc - first))) {
+		escape_put(&shown, buf_view(&text), "\n");
+		out_to(STDERR_FILENO, "standard error", buf_view(&shown));
+		exit(DDB_EXIT_USAGE);
+	}
+	free(program);
+	buf_fini(&ignored);
+	buf_fini(&ddb);
+	buf_fini(&text);
+}
+
 /* topic may be NULL. */
 static int help(const struct opt_usage *usage, const struct opt_command *own, char *topic)
 {
@@ -198,6 +236,7 @@ static int help(const struct opt_usage *usage, const struct opt_command *own, ch
 		return own[c - command_table].run(2, words + 1);
 	if (topic != NULL && strcmp(topic, "help") != 0 && strcmp(topic, "version") != 0) {
 		exec_external(words + 1);
+		suggest_pipeline(usage, 1, words + 1);
 		opt_fail(usage, "unknown command \"%s\"", topic);
 	}
 	put_help(usage, &text);
@@ -274,6 +313,7 @@ int dispatch_main(const char *program, const struct opt_command *own, int argc, 
 	target_check_program(argv + i);
 	export_region_home(&g);
 	exec_external(argv + i);
+	suggest_pipeline(&usage, argc - i, argv + i);
 	near = opt_command_near(own, argv[i]);
 	if (near != NULL)
 		opt_fail(&usage, "unknown command \"%s\" (did you mean %s?)", argv[i], near);
