@@ -291,12 +291,12 @@ bucket_files() {
 	example ddb limits
 	has_output -E '5[^0-9]+100' ddb limits orders
 	EDIT="s/\$/ --listen ''/" example_job ddb-canary
-	wait_for has_output -E '[1-9][0-9]* items' sh -c 'ddb-canary check 2>&1'
+	wait_for has_output -E '[1-9][0-9]* items' ddb-canary check
 	end_job
 	example ddb-canary check
 	assert_output --regexp '[1-9][0-9]* items'
 	example ddb availability
-	assert_output --partial 100
+	assert_line --regexp '^a +put +[1-9]'
 }
 
 @test "help examples: changing a cluster" {
