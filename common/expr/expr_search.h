@@ -1,7 +1,7 @@
 /*
  * expr_search: SearchConditionExpression.  The grammar is that of conditions, on top-level attributes, with no other
  * functions than attribute_exists and attribute_not_exists.  Errors are reported as expr.h says.
- * Source: the Developer Guide.  ddb-search(1) lists the conditions that only ddb accepts.
+ * Source: the Developer Guide.  ddb-differences(7) lists the conditions that only ddb accepts.
  */
 #ifndef COMMON_EXPR_EXPR_SEARCH_H
 #define COMMON_EXPR_EXPR_SEARCH_H
