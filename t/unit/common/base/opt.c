@@ -284,6 +284,6 @@ TEST(exit_codes_are_named)
 }
 
 CHECK_MAIN(X(all_forms_are_read) X(options_may_follow_operands) X(two_dashes_end_the_options) X(a_sub_command_stops)
-	   X(a_row_declares_what_a_repetition_means)
+	   X(a_row_declares_what_a_repetition_means) X(an_example_precedes_the_options)
 	   X(mistakes_are_named) X(lists_are_capped) X(help_and_version_come_from_the_table)
 	   X(numbers_are_whole_strings) X(commands_are_found_by_whole_name) X(exit_codes_are_named))
