@@ -303,7 +303,7 @@ refuses_writes() {
 	export -f fill_and_make_room refuses_writes wait_for refute
 	run -0 unshare -m bash -ec fill_and_make_room
 	run -1 grep -h 'ended with code\|killed by signal' "$TEMP/log/ddb.log"
-	run -0 grep -h 'the disk is full, writes are refused' "$TEMP"/log/node-?.log
+	run -0 grep -h 'the disk is full, writes are rejected' "$TEMP"/log/node-?.log
 }
 
 @test "cluster: a start warns of an access.key that others may read" {
@@ -312,5 +312,5 @@ refuses_writes() {
 	ddb down
 	chmod 444 "$DDB_HOME/access.key"
 	cluster_start
-	grep 'the keys of users and sessions are refused: .*others may read this key file' "$TEMP/up.log"
+	grep 'the access keys of users and sessions will be rejected: .*others may read this key file' "$TEMP/up.log"
 }

@@ -211,7 +211,7 @@ memds_at_work() { # N
 	clients_lost_nothing
 	assert_not_exists "$DDB_HOME/memds"
 	run -2 ddb-memds --number 2 --listen unix:x
-	assert_output --partial 'exclude each other'
+	assert_output --partial 'cannot be used together'
 }
 
 @test "routers: an idle connection outlives its router" {

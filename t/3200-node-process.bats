@@ -37,7 +37,7 @@ make_newer() { # SEGMENT
 	cluster_start
 	run ddb-node --home "$DDB_HOME" --node zebra
 	assert_equal "$status" 2
-	assert_output --partial "no node zebra"
+	assert_output --partial "node zebra is not listed in the cluster file"
 	run ddb-node --home "$DDB_HOME" --node a
 	assert_equal "$status" 6
 	assert_output --partial "another process uses this directory"
@@ -68,7 +68,7 @@ make_newer() { # SEGMENT
 	expect_death '.* exit 2'
 	temp_dir
 	run -2 bash -c "ulimit -n 100 && ddb up --home '$TEMP/none' --port 0"
-	assert_output --partial '100 files may be open at once, 128 are needed'
+	assert_output --partial 'the limit on open files is 100, but 128 are needed'
 	ulimit -n 128                                    # for 12 stores
 	cluster_start
 	for table in one two three four five; do
@@ -142,7 +142,7 @@ flip() { # FILE BYTE
 	mkdir "$TEMP/dir"
 	echo 'my own text' >"$TEMP/dir/0123456789abcdef.txt"
 	run -9 ddb-node --rows "$TEMP/dir/0123456789abcdef.txt"
-	assert_output --partial 'or this is no file of a store'
+	assert_output --partial 'or this file is not part of a store'
 	run -9 ddb-node --rows "$TEMP/dir"
 	assert_output --partial 'no store'
 	assert_equal "$(ls "$TEMP/dir")" 0123456789abcdef.txt

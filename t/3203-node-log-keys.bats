@@ -46,7 +46,7 @@ create_led_by() { # NODE
 	ddb encrypt new-key "$TEMP/key"
 	ddb encrypt on --key-file "$TEMP/key" --no-wait
 
-	wait_for grep -q 'encrypts with the key' "$DDB_HOME/log/node-$leader.log"
+	wait_for grep -q 'encrypting with the key' "$DDB_HOME/log/node-$leader.log"
 	wait_for lacks_plain_log "${others[1]}"
 	has_plain_log "$leader"
 	kill -CONT "$stopped"

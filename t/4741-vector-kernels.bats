@@ -23,7 +23,7 @@ teardown() {
 # bats test_tags=long
 @test "a node refuses a kernel that it lacks, and memory that is no size" {
 	run -2 ddb-node --node a --vector-kernel sse
-	assert_output --partial 'this processor has no kernel "sse"'
+	assert_output --partial 'this processor does not support the kernel "sse"'
 	DDB_VECTOR_MEMORY=lots run -2 ddb-node --node a
-	assert_output --partial 'DDB_VECTOR_MEMORY is "lots", which is no size'
+	assert_output --partial 'DDB_VECTOR_MEMORY is "lots", which is not a valid size'
 }

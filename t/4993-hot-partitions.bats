@@ -88,7 +88,7 @@ has_written() { # WRITES
 	wait_for has_written $(($(written) + 120))
 	each=$(tail -n 60 "$BATS_TEST_TMPDIR/done" | awk 'NR == 1 { from = $1 } END { printf "%d", 1000 * ($1 - from) / (NR - 1) }')
 	figure 'ms a write, where one partition allows one in 100 ms' 76 "$each"
-	run -0 grep -E 'partition [0-9]+ is hot; the new one will get [2-7][0-9] % of its load' "$DDB_HOME/log/autoadmin.log"
+	run -0 grep -E 'partition [0-9]+ is hot; after the split, the new partition will get [2-7][0-9] % of its load' "$DDB_HOME/log/autoadmin.log"
 }
 
 is_left_alone() { # TABLE WHY
@@ -131,7 +131,7 @@ is_left_alone() { # TABLE WHY
 	paint 3>&- &
 	LOAD=$!
 	is_split() {
-		grep -E 'table #[0-9]+\.[0-9]+: partition [0-9]+ is hot; the new one will get [2-7][0-9] % of its load' "$DDB_HOME/log/autoadmin.log"
+		grep -E 'table #[0-9]+\.[0-9]+: partition [0-9]+ is hot; after the split, the new partition will get [2-7][0-9] % of its load' "$DDB_HOME/log/autoadmin.log"
 	}
 	wait_for is_split
 }

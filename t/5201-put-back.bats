@@ -104,7 +104,7 @@ hosts_down() { # HOST...
 	has_items 20 ddb
 	wait_for says 'rejoins, with new replicas, as incarnation 4' ddb events
 	says 'node c was put back from an older copy, as node' ddb events
-	grep -q 'this node was put back from an older copy.*it does not vote' "$DDB_HOME/log/node-c.log"
+	grep -q 'this node was restored from an older copy.*it does not vote' "$DDB_HOME/log/node-c.log"
 	ls "$DDB_HOME"/node-c/lost-3-{identity,wal,store}
 	wait_for ddb status
 	run -1 says 'disk of node c' ddb events
@@ -233,5 +233,5 @@ hosts_down() { # HOST...
 	done
 	with "$OLD" ddb-wal verify "$DDB_HOME/node-a/wal"
 	wait_for ddb status
-	run -1 grep -E 'put back|diverged' "$DDB_HOME"/log/node-*.log
+	run -1 grep -E 'put back|restored from (an )?older|diverged' "$DDB_HOME"/log/node-*.log
 }

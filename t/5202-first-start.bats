@@ -27,7 +27,7 @@ survives_kill_at() { # SITE
 	run -0 ls "$DDB_HOME/node-$node"
 	assert_line identity
 	refute_line --regexp '^(lost-|new$)'
-	run -1 grep -E 'is gone|wiped|gives up' "$DDB_HOME/log/node-$node.log"
+	run -1 grep -E 'is gone|wiped|abandons|gives up' "$DDB_HOME/log/node-$node.log"
 }
 
 begin() {

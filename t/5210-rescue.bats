@@ -134,7 +134,7 @@ ids() { # TABLE
 	lose c
 	files >before
 	run -1 ddb rescue --yes
-	assert_output --partial 'are a quorum of every partition'
+	assert_output --partial 'have a quorum and the rows of every partition'
 	files | diff before -
 
 	lose b
@@ -512,7 +512,7 @@ has_log_replicas() { # TABLE
 	run -3 ddb rescue --yes
 	assert_line --partial 'music: INCOMPLETE'
 	assert_line --partial 'table music: the keys whose hashes are from'
-	assert_line --partial 'go on without them by --accept-loss'
+	assert_line --partial 'use --accept-loss to continue without them'
 	files | diff before -
 	kept=$(ddb rescue --yes --accept-loss --json | jq '.tables[] | select(.whole | not) | .items')
 	[ "$kept" -lt 100 ]

@@ -106,7 +106,7 @@ only_a_range_is_lost() {
 	refute_output --partial quorum
 	ddb down
 	run -9 --separate-stderr ddb-node --rows "$DDB_HOME/node-a"
-	assert_regex "$stderr" 'damage has taken rows from [0-9]+ key range'
+	assert_regex "$stderr" 'rows are missing from [0-9]+ damaged key range'
 	only_a_range_is_lost
 }
 

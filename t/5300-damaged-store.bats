@@ -112,7 +112,7 @@ a_bad_sector_is_repaired() { # [OPTION...]
 # Only reads that follow each other quickly go to other replicas than the leader.
 a_meets_damage() {
 	seq 8 | xargs -P 8 -I{} ddb scan items --eventual >>"$TEMP/scanned"
-	grep -q 'a new file has its sound rows' "$DDB_HOME"/log/node-a.log
+	grep -q 'its intact rows were copied to a new file' "$DDB_HOME"/log/node-a.log
 }
 
 @test "changed bytes in a store are never answered, and are mended" {
@@ -472,5 +472,5 @@ has_changes() { # COUNT
 @test "a check of a directory that is no store fails, and says what to name" {
 	run ddb-node --check "$BATS_TEST_TMPDIR"
 	assert_failure 2
-	assert_output --partial 'is no store, so nothing was checked'
+	assert_output --partial "is not a node's store, so nothing was checked"
 }

@@ -78,7 +78,7 @@ last_segment() { # with records
 			wait_for ddb status
 			wait_for applied
 			compgen -G "$A/lost-*-store"
-			assert_equal "$(grep -cE 'gives up incarnation|the manifest is damaged' "$DDB_HOME/log/node-a.log")" 1
+			assert_equal "$(grep -cE 'abandons incarnation|the manifest is damaged' "$DDB_HOME/log/node-a.log")" 1
 		done
 	done
 	cluster_stop
@@ -123,7 +123,7 @@ has_repair_event() {
 	cluster_stop
 	bad_sector "$A/wal/000000000001.seg" 4096 200000
 	starts_with_all_items
-	grep 'its parity does not suffice' "$DDB_HOME/log/node-a.log"
+	grep 'its parity data is not enough' "$DDB_HOME/log/node-a.log"
 	wait_for has_repair_event
 }
 
@@ -163,7 +163,7 @@ has_repair_event() {
 	cluster_stop
 	bad_sector "$A"/store/*.db 8192
 	starts_with_all_items
-	grep 'is made anew from that' "$DDB_HOME/log/node-a.log"
+	grep 'is rebuilt from the backup' "$DDB_HOME/log/node-a.log"
 	wait_for has_repair_event
 }
 
@@ -180,7 +180,7 @@ has_repair_event() {
 	add_item
 	cluster_stop
 	starts_with_all_items
-	assert_equal "$(grep -c 'is made anew from that' "$DDB_HOME/log/node-a.log")" 1
+	assert_equal "$(grep -c 'is rebuilt from the backup' "$DDB_HOME/log/node-a.log")" 1
 }
 
 has_restored() { # TIMES

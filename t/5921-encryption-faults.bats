@@ -186,7 +186,7 @@ rotate_on_full_disk() {
 	ddb encrypt rotate --wait 5s || echo "the rotation exits with $?"
 	ddb encrypt status || echo "the status exits with $?"
 	has_all_items
-	all_nodes_say 'rewrites its other files'
+	all_nodes_say 'rewriting the existing files'
 	mv "$TEMP/small/fillers" "$TEMP/small/taken"
 	wait $!
 	rm -r "$TEMP/small/taken"

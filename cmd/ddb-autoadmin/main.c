@@ -63,7 +63,7 @@ static struct host *start_host(void)
 	const char *addr = listen_addr != NULL ? listen_addr : daemon_own(&d, &d.cluster.autoadmin);
 
 	if (addr == NULL)
-		opt_fail(&usage, "the cluster file names no autoadmin, and there is no --listen");
+		opt_fail(&usage, "no address to listen on: give --listen, or add an autoadmin to the cluster file");
 	read_settings();
 	options.cluster = &d.cluster;
 	options.home = d.home;

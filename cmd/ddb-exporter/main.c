@@ -53,7 +53,7 @@ static int serve(void)
 	server = http_listen(&d.loop, &h, on_request, &page);
 	if (server == NULL)
 		return DDB_EXIT_BUSY;
-	log_info("serves /metrics at port %d of %s", http_port(server), at.host);
+	log_info("serving /metrics on port %d of %s", http_port(server), at.host);
 	daemon_ready(&d);
 	return daemon_run(&d, NULL, NULL);
 }

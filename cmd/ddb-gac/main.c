@@ -36,7 +36,7 @@ static int serve(void)
 	int code;
 
 	if (addr == NULL)
-		opt_fail(&usage, "the cluster file names no gac, and there is no --listen");
+		opt_fail(&usage, "no address to listen on: give --listen, or add a gac to the cluster file");
 	absolute = daemon_addr(&d, addr);
 	s = net_listen(d.net, absolute, gac_handle, &gac);
 	free(absolute);

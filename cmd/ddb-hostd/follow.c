@@ -78,7 +78,7 @@ static void tell_address(struct follower *f)
 		return;
 	addr = cluster_node(&f->cluster, self->name)->addr;
 	if (join_address_tell(f->rpc, &f->cluster, self, addr, false, 0, &why) != RESULT_OK && why.n > 0) {
-		log_warn("the cluster does not take %s as the address of this host: %.*s", addr, BYTES_ARG(why));
+		log_warn("the cluster does not accept %s as the address of this host: %.*s", addr, BYTES_ARG(why));
 		f->tell_ms = clock_ms() + TELL_MS;
 	}
 	buf_fini(&why);

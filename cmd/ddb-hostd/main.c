@@ -40,7 +40,7 @@ static int run(struct hostd *h, const struct cluster *c)
 	if (join_file_say_removed(h->home))
 		return DDB_EXIT_FENCED;
 	if (node == NULL || !join_list_host_of(bytes_str(node->addr), &at)) {
-		log_err("%s/cluster does not list this host; only the hosts of `ddb init` and `ddb join` need this "
+		log_err("%s/cluster does not list this host; only hosts set up with `ddb init` or `ddb join` need this "
 		        "program",
 		        h->home);
 		return DDB_EXIT_USAGE;

@@ -61,7 +61,7 @@ static int serve(void)
 	struct net_server *s;
 
 	if (addr == NULL)
-		opt_fail(&usage, "the cluster file names no memds, and there is no --listen");
+		opt_fail(&usage, "no address to listen on: give --listen, or add a memds to the cluster file");
 	absolute = daemon_addr(&d, addr);
 	s = number == 1 ? net_listen(d.net, absolute, memds_handle, &memds) : listen_further();
 	if (s != NULL) {
@@ -82,7 +82,7 @@ int main(int argc, char **argv)
 	log_open("ddb-memds");
 	daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
 	if (number > 1 && listen_addr != NULL)
-		opt_fail(&usage, "--number and --listen exclude each other");
+		opt_fail(&usage, "--number and --listen cannot be used together");
 	code = daemon_open(&d, "ddb-memds", NET_MEMDS, NULL);
 	if (code == 0) {
 		memds_init(&memds, d.net);

@@ -163,7 +163,9 @@ static void on_update(struct memds *m, struct net_conn *c, uint64_t rid, unsigne
 	if (r == MAP_FENCED) {
 		metrics_add(&m->fenced, 1);
 		if (m->turned_away != s.epoch)
-			log_info("refused a former autoadmin; the current epoch is %llu", (unsigned long long)s.epoch);
+			log_info("rejected an update from an autoadmin that is no longer active; the current epoch is "
+			         "%llu",
+			         (unsigned long long)s.epoch);
 		m->turned_away = s.epoch;
 	}
 	if (s.complete && !was_complete)

@@ -184,7 +184,8 @@ int check_files(const char *path, uint64_t bytes_per_s)
 	code = check_entries(path, all, n, bytes_per_s, NULL, NULL);
 	if (n > 0 || file_exists(path, MANIFEST_FILE))
 		return code;
-	log_err("%s is no store, so nothing was checked; name the directory node-NAME/store of a home", path);
+	log_err("%s is not a node's store, so nothing was checked; specify a directory such as HOME/node-NAME/store",
+	        path);
 	return DDB_EXIT_USAGE;
 }
 

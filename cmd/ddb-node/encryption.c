@@ -166,7 +166,7 @@ static void begin_errand(struct encryption *e)
 
 static void change_key(struct encryption *e, uint64_t key)
 {
-	log_info("encrypts with the key " KEYRING_ID " from now on, and rewrites its other files", key);
+	log_info("encrypting with the key " KEYRING_ID " from now on, and rewriting the existing files", key);
 	e->o.key = key;
 	wal_set_key(e->o.wal, key);
 	lsm_set_key(e->o.store, key);
@@ -190,8 +190,8 @@ static void end_errand(struct encryption *e, uint64_t now_us)
 	if (r->why.n > 0)
 		file_watch_failed(&e->watch, now_us / 1000);
 	if (r->why.n > 0 && !bytes_eq(buf_view(&r->why), buf_view(&e->said)))
-		log_warn("goes on %s: %.*s", e->o.key != KEYRING_NONE ? "with its present key" : "without encryption",
-		         BYTES_ARG(r->why));
+		log_warn("continuing %s: %.*s",
+		         e->o.key != KEYRING_NONE ? "with the current key" : "without encryption", BYTES_ARG(r->why));
 	if (r->follow)
 		buf_set(&e->said, buf_view(&r->why));
 	move_tally(&e->listed, &r->listed);

@@ -61,7 +61,7 @@ static void env_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, st
 	if (body.n > SMALL_ANSWER_BYTES &&
 	    net_backlog(h->d->net, conn) + body.n > NET_QUEUE_BYTES_MAX - SMALL_ANSWERS_ROOM &&
 	    refuse_large_read(b, type))
-		log_debug("a router is behind with its answers: a large read is refused");
+		log_debug("a router is slow to read its responses: a large read is rejected");
 	else
 		buf_bytes(b, body);
 	net_answered(h->d->net, conn);

@@ -57,8 +57,8 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 	    (strcmp(used, "yes") != 0 && strcmp(used, "no") != 0) || end < 0 ||
 	    (format == HOME_IDENTITY_FORMAT_PLAIN ? text[end] != '\0'
 	                                          : !home_leftovers_parse_keys(bytes_str(text + end), &id->keys))) {
-		log_err("%s: malformed; write it anew as ddb-node(8) describes, or delete it if other nodes have all "
-		        "the data",
+		log_err("%s: malformed; rewrite it as ddb-node(8) describes, or delete it if other nodes have all the "
+		        "data",
 		        path);
 		return DDB_EXIT_USAGE;
 	}
@@ -81,7 +81,7 @@ int identity_read(struct identity *id, const char *path, const uint8_t cluster[1
 		char *copy = buf_take_str(&text);
 
 		if (id->unsure)
-			log_warn("%s is damaged; it is made anew from its backup or from the log", path);
+			log_warn("%s is damaged; rebuilding it from its backup or from the log", path);
 		code = parse(id, path, copy, cluster);
 		id->replaceable = code == 0;
 		free(copy);
@@ -328,8 +328,8 @@ void identity_keep_keys(struct identity *id, const struct key_tally *used)
 int identity_give_up(struct identity *id, const char *why)
 {
 	if (id->incarnation != 0)
-		log_err("%s: %s; it gives up incarnation %u and will join as a new one (the old files stay in "
-		        "lost-%u-*)",
+		log_err("%s: %s; the node abandons incarnation %u and will rejoin empty, as a new one (the old files "
+		        "stay in lost-%u-*)",
 		        id->dir, why, id->incarnation, id->incarnation);
 	return put_all_aside(id);
 }

@@ -101,7 +101,7 @@ int join_run(struct daemon *d, const struct cluster_node *self, struct identity 
 	entropy_fill(&j.attempt, sizeof j.attempt);
 	j.autoadmin = daemon_dial(d, &d->cluster.autoadmin, NET_AUTOADMIN);
 	if (j.autoadmin == NULL) {
-		log_err("the cluster file names no autoadmin to join through");
+		log_err("cannot join the cluster: the cluster file does not list an autoadmin");
 		return DDB_EXIT_USAGE;
 	}
 	uv_timer_init(&d->loop, &j.again);

@@ -138,8 +138,8 @@ void leftovers_open(struct leftovers *l, struct daemon *d, const struct identity
 	while (must_wait(l) && clock_ms() < until_ms && !d->draining)
 		uv_run(&d->loop, UV_RUN_ONCE);
 	if (must_wait(l))
-		log_warn("%s: the node needs the room of its lost-* files, but keeps them until all partitions are "
-		         "complete on other nodes",
+		log_warn("%s: the node needs the disk space of its lost-* files, but keeps them until all partitions "
+		         "are complete on other nodes",
 		         id->dir);
 }
 

@@ -58,7 +58,9 @@ static void check_environment(void)
 	uint64_t bytes;
 
 	if (wanted != NULL && *wanted != '\0' && !quantity_size(wanted, &bytes))
-		opt_fail(&usage, SIZING_HOME_ENV_VECTORS " is \"%s\", which is no size; write it like 512M or 2G",
+		opt_fail(&usage,
+		         SIZING_HOME_ENV_VECTORS
+		         " is \"%s\", which is not a valid size; use a value such as 512M or 2G",
 		         wanted);
 }
 
@@ -169,13 +171,14 @@ int main(int argc, char **argv)
 	node.service.vector_kernel = vector_kernel_find(kernel);
 	if (node.service.vector_kernel == NULL)
 		opt_fail(&usage,
-		         "--vector-kernel: this processor has no kernel \"%s\"; use %s, or leave the option out",
+		         "--vector-kernel: this processor does not support the kernel \"%s\"; use %s, or leave the "
+		         "option out",
 		         kernel, vector_kernel_find(NULL)->name);
 	snprintf(process, sizeof process, "node-%s", name);
 	code = daemon_open(&d, "ddb-node", NET_NODE, process);
 	self = code == 0 ? cluster_node(&d.cluster, name) : NULL;
 	if (code == 0 && self == NULL) {
-		log_err("the cluster file has no node %s", name);
+		log_err("node %s is not listed in the cluster file", name);
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0 && settings_file_lacks_host_key(d.home)) {

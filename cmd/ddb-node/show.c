@@ -131,7 +131,7 @@ static void show_group(void *arg, uint64_t group, const struct store_meta *meta)
 	struct bytes key, row;
 
 	if (meta->damaged) {
-		log_err("group %llu has lost its rows here", (unsigned long long)group);
+		log_err("group %llu has lost its rows on this node", (unsigned long long)group);
 		++*s->losses;
 	}
 	while (s->code == 0 && s->store.ops->next(c, &key, &row)) {

@@ -293,7 +293,8 @@ int show_log_read(const char *dir, const struct store *store, struct show_log *o
 			forget(&s, g);
 	for (g = s.all; g != NULL; g = g->hh.next)
 		if (!add_entries(out, g) && !is_log_replica(g)) {
-			log_err("group %" PRIu64 ": the log lacks entries, so some rows are missing or outdated",
+			log_err("group %" PRIu64
+			        ": entries are missing from the log, so some rows are missing or outdated",
 			        g->id);
 			++*losses;
 		}

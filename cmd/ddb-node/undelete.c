@@ -217,7 +217,7 @@ int undelete_run(char **args)
 	}
 	poll(NULL, 0, SETTLE_MS);
 	if (!is_still_member(args[0], args[1], args[2])) {
-		log_err("%s was deleted or moved, or has no node %s any more", args[0], args[1]);
+		log_err("%s was deleted or moved, or no longer contains node %s", args[0], args[1]);
 		return DDB_EXIT_IO;
 	}
 	name = mem_fmt("node-%s", args[1]);

@@ -236,8 +236,8 @@ static int print_all(struct pull *p, uint64_t since)
 			return 0;
 		if (!p->trimmed)
 			break;
-		log_warn("the change log of region %s does not reach back so far; only the last version of each item "
-		         "follows",
+		log_warn("the change log of region %s does not reach back that far; printing only the latest version "
+		         "of each item",
 		         p->from.region);
 		code = print_scan(p, origin, printed_until(p));
 	}
@@ -286,9 +286,9 @@ int cmd_pull(int argc, char **argv)
 	int code;
 
 	if (!table_name_ok(bytes_str(table)))
-		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", table);
+		opt_fail(&usage, "\"%s\": a table name must have 3 to 255 letters, digits and . - _", table);
 	if (since_text != NULL && p.all)
-		opt_fail(&usage, "--all prints all rows, so it does not go with --since");
+		opt_fail(&usage, "--all prints all rows, so it cannot be used with --since");
 	if (since_text != NULL && !timestamp_parse(since_text, clock_wall_us(), &since))
 		opt_fail(&usage, "--since \"%s\": expected a time such as 2026-12-23T16:00:00Z or '10m ago'",
 		         since_text);

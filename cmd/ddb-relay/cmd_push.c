@@ -148,7 +148,7 @@ static int judge_input(struct push *p)
 	if (p->window.state != INPUT_DECODE_END)
 		log_err("stopped by a signal, at line %" PRIu64 " of %s", p->window.line, p->input);
 	else if (p->lines == 0)
-		log_err("%s is empty, so the pull has failed", p->input);
+		log_err("%s is empty, which means that `ddb-relay pull` failed", p->input);
 	else if (p->unended > 0)
 		log_err("%s is cut off: the last line of the pull is missing; pull and push again", p->input);
 	else

@@ -328,7 +328,7 @@ struct host *host_open(struct daemon *d, const struct relay_options *o, bool rep
 	h->region = d->cluster.region;
 	held_init(&h->held);
 	if (h->region == NULL)
-		log_err("the cluster file has no line \"region NAME\"; see ddb-cluster(5)");
+		log_err("the line \"region NAME\" is missing from the cluster file; see ddb-cluster(5)");
 	if (h->region == NULL || !open_sockets(h, sink) ||
 	    !cluster_watch_open(&h->file, &d->loop, d->home, on_file_changed, h)) {
 		host_free(h);
@@ -341,7 +341,7 @@ struct host *host_open(struct daemon *d, const struct relay_options *o, bool rep
 	h->relay = new_core(h, *o);
 	net_on_metrics(d->net, print_metrics, h);
 	wake(h);
-	log_info("serving region %s, which has %zu peer%s", h->region, h->file.now.peers_n,
+	log_info("serving region %s, with %zu remote region%s", h->region, h->file.now.peers_n,
 	         h->file.now.peers_n == 1 ? "" : "s");
 	return h;
 }

@@ -15,7 +15,8 @@ int tool_open(struct tool *t)
 	if (code != 0)
 		return code;
 	if (t->cluster.peers_n == 0) {
-		log_err("%s: the cluster has no peers, and so no global tables; see ddb-regions(7)", t->home);
+		log_err("%s: no remote regions are configured, so there are no global tables; see ddb-regions(7)",
+		        t->home);
 		return DDB_EXIT_USAGE;
 	}
 	t->link = rpc_open(t->home, &t->cluster);

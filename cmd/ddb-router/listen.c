@@ -214,7 +214,7 @@ void listen_drain(struct listen *l, void (*drained)(void))
 struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs, enum net_role role, const char *what)
 {
 	if (addrs->n == 0)
-		log_err("the cluster file names no %s", what);
+		log_err("the cluster file does not list any %s", what);
 	return daemon_dial(d, addrs, role);
 }
 

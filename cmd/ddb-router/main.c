@@ -165,7 +165,7 @@ static void on_probe(void *arg, enum result result, struct route_table *t)
 	if (router.stopped)
 		return;
 	if (result == RESULT_UNAVAILABLE) {
-		log_warn("memds does not answer yet");
+		log_warn("waiting for memds, which serves the routing map, to respond");
 		route_fetch(&router, BYTES_LIT("ready?"), BYTES_NONE, on_probe, arg);
 		return;
 	}
@@ -228,7 +228,7 @@ static void drain(void *arg)
 		return;
 	}
 	if (drain_wait_ms > 0)
-		log_info("draining: serving for %.1f s more, while GET / and GET /ready answer 503",
+		log_info("draining: serving for %.1f s more, while GET / and GET /ready return 503",
 		         (double)drain_wait_ms / 1000);
 	api_drain(router.api);
 	daemon_linger(&d, drain_wait_ms);

@@ -25,7 +25,8 @@ bool share_open(struct share *s, int channel, unsigned number)
 		close(m.fd);
 	}
 	if (s->board == NULL) {
-		log_err("--share-fd %d: not a channel from `ddb up --routers`, which alone gives this option", channel);
+		log_err("--share-fd %d: not a channel from `ddb up --routers`; this option is for internal use only",
+		        channel);
 		return false;
 	}
 	s->own = &s->board->router[number - 1];

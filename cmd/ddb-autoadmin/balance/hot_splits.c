@@ -108,7 +108,8 @@ static void consider_split(struct autoadmin *a, const struct msg_hot_group *m)
 	if (m->advice != MSG_HOT_SPLIT) {
 		explain_no_split(a, h, t, m);
 	} else if (splits_may(a, t, m->group, SPLIT_CAP)) {
-		log_info("table %.*s: partition %llu is hot; the new one will get %u %% of its load",
+		log_info("table %.*s: partition %llu is hot; after the split, the new partition will get %u %% of its "
+		         "load",
 		         BYTES_ARG(t->t.name), (unsigned long long)m->group, m->share);
 		splits_begin(a, t->t.name, m->group, m->key, SPLIT_CAP);
 		/* both parts have to be hot for as long before they are split again */

@@ -104,7 +104,8 @@ static bool command_succeeded(struct autoadmin_node *n, enum core_outcome outcom
 	if (m.result == RESULT_FENCED)
 		lease_doubt(n->a);
 	else if (m.result != RESULT_OK && m.result != RESULT_NOT_READY)
-		log_warn("node %s refused a command: %s %.*s", n->name, result_info(m.result)->name, BYTES_ARG(m.text));
+		log_warn("node %s rejected a command: %s %.*s", n->name, result_info(m.result)->name,
+		         BYTES_ARG(m.text));
 	if (m.result != RESULT_OK)
 		n->poll.done_at = 0; /* its state is not as expected: ask for it */
 	return m.result == RESULT_OK;

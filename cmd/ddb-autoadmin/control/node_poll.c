@@ -34,7 +34,7 @@ static void note_responsive(struct autoadmin_node *n, bool answered)
 	n->silent = !answered;
 	if (n->silent)
 		n->known = false;
-	log_info("node %s %s", n->name, answered ? "answers again" : "does not answer");
+	log_info("node %s %s", n->name, answered ? "is responding again" : "is not responding");
 }
 
 static void note_own_pause(struct autoadmin *a)

@@ -57,7 +57,7 @@ static void log_change(const struct room *r, const struct room_state *was)
 	if (r->is.low && !was->low)
 		log_warn("disk space is low: %llu MB are left for %s", mb, room_tightest_dir(r));
 	if (r->is.takes != MSG_ROOM_FOR_ALL && was->takes == MSG_ROOM_FOR_ALL)
-		log_warn("the disk is full, writes are refused: %llu MB are left for %s", mb, room_tightest_dir(r));
+		log_warn("the disk is full, writes are rejected: %llu MB are left for %s", mb, room_tightest_dir(r));
 	else if (r->is.takes == MSG_ROOM_FOR_ALL && was->takes != MSG_ROOM_FOR_ALL)
 		log_info("the disk has free space again");
 }

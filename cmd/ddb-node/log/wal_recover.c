@@ -66,7 +66,7 @@ static bool is_gap_harmless(struct recovery *r)
 	if (r->out->redo == 0 || g->end > r->out->redo)
 		return lost(r, g->seq, g->position, g->what);
 	log_warn("log segment %" PRIu64 ": position %" PRIu64 ": %s; the log is used from position %" PRIu64
-	         " on, where it has all promises",
+	         " on, which includes all of the node's votes in elections",
 	         g->seq, g->position, g->what, g->end);
 	r->out->verdict = WAL_DAMAGED;
 	return true;

@@ -216,7 +216,7 @@ void wire_trim_unreadable(struct node *n, struct group *g, uint64_t slot)
 		return;
 	if (g->submitted.slot < slot)
 		g->submitted.slot = slot;
-	log_err("group %llu: the log record of slot %llu is unreadable; a replica that lacks it gets a snapshot",
+	log_err("group %llu: the log record of slot %llu is unreadable; a replica that needs it gets a snapshot",
 	        (unsigned long long)g->id, (unsigned long long)slot);
 	glog_trim(&g->log, slot + 1);
 	px_trimmed(&g->px, slot + 1);

@@ -444,8 +444,8 @@ static int run(struct rescue *r, const char *home, const char *stage)
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	if (!r->has_stuck_group && r->report.lost.n + r->report.lost_logs.n == 0 && !r->has_lost_rows) {
-		log_err("the nodes of %s are a quorum of every partition, and have its rows, so nothing needs a "
-		        "rescue; start them with `ddb up`",
+		log_err("the nodes of %s have a quorum and the rows of every partition, so nothing needs a rescue; "
+		        "start them with `ddb up`",
 		        home);
 		return DDB_EXIT_NEGATIVE;
 	}
@@ -498,8 +498,8 @@ int rescue_run(const char *home)
 	code = attempt(home, false);
 	if (code != AGAIN_WITH_ALL_STORES)
 		return code;
-	log_warn("the other nodes lack key ranges, so the rescue starts again, with the stores of the nodes that were "
-	         "left out; to do without such a store, move its node's directory out of %s",
+	log_warn("some key ranges are missing on the other nodes, so the rescue starts again, with the stores of the "
+	         "nodes that were left out; to do without such a store, move its node's directory out of %s",
 	         home);
 	return attempt(home, true);
 }

@@ -221,7 +221,7 @@ void rescue_report_root_keys(struct rescue *r)
 	struct cred *keys = cred_open(path, false, error);
 
 	if (keys == NULL)
-		log_warn("%s; the report lacks the root keys", error);
+		log_warn("%s; the root keys are missing from the report", error);
 	for (size_t i = 0; keys != NULL && i < cred_count(keys); i++)
 		put_key(&r->report.keys, cred_at(keys, i)->id, BYTES_NONE);
 	if (keys != NULL)

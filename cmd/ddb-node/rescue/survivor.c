@@ -279,7 +279,7 @@ static void mark_damaged(void *arg, const char *name)
 	char *file = mem_fmt("store/%s", name), *path = mem_fmt("%s/%s", v->s->dir, file);
 	char *aside = mem_fmt("%s" RUN_DAMAGED_SUFFIX, path);
 
-	log_warn("%s/%s is damaged, so the rescue takes only its sound rows", v->s->id.dir, file);
+	log_warn("%s/%s is damaged, so the rescue takes only its intact rows", v->s->id.dir, file);
 	v->damaged(v->arg, v->s, file);
 	if ((unlink(aside) != 0 && errno != ENOENT) || rename(path, aside) != 0) {
 		file_failed(aside);
@@ -309,8 +309,8 @@ static bool salvage(struct survivor *s)
 	}
 	ok = !lsm_has_suspects(store);
 	if (!ok)
-		log_err("%s: the disk has no room for the sound rows of a damaged file; nothing has changed; free some "
-		        "space, and try again",
+		log_err("%s: the disk has no room for the intact rows of a damaged file; nothing has changed; free "
+		        "some space, and try again",
 		        s->id.dir);
 	lsm_close(store);
 	return ok;
@@ -523,7 +523,7 @@ bool survivor_ask(struct survivor *s, unsigned type, struct bytes request)
 		if (!turn_until(s, end_ms, "answered a request"))
 			return false;
 	if (s->answer != RESULT_OK)
-		log_err("node %s has refused a request: %s", s->name, result_info(s->answer)->name);
+		log_err("node %s rejected a request: %s", s->name, result_info(s->answer)->name);
 	return s->answer == RESULT_OK;
 }
 

@@ -77,7 +77,7 @@ static bool close_links(struct replication *r, struct fill_need *need)
 		next = LIST_NEXT(p, next);
 		if (is_member(r, &p->link.source))
 			continue;
-		log_info("table %.*s: no longer following region %.*s", BYTES_ARG(r->name),
+		log_info("table %.*s: no longer replicating from region %.*s", BYTES_ARG(r->name),
 		         BYTES_ARG(p->link.source.region));
 		*need = any ? fill_need_both(*need, link_need(&p->link)) : link_need(&p->link);
 		any = true;
@@ -101,7 +101,7 @@ static void open_links(struct replication *r)
 
 		if (!global_is_peer(&r->global, m) || has_peer(r, m->region))
 			continue;
-		log_info("table %.*s: following region %.*s", BYTES_ARG(r->name), BYTES_ARG(m->region));
+		log_info("table %.*s: replicating from region %.*s", BYTES_ARG(r->name), BYTES_ARG(m->region));
 		p = add_peer(r, &(struct msg_relay_link){ .region = m->region, .joined = m->joined });
 		if (global_self(&r->global)->state == GLOBAL_CREATING)
 			fill_begin(&p->link.fill, (struct fill_need){ .origin = 0, .since = 0 }, BYTES_NONE);

@@ -38,9 +38,9 @@ struct fill_need link_need(const struct link *l)
 void link_bridge_gap(struct link *l)
 {
 	static const char *const causes[] = {
-		[CURSORS_TRIMMED] = "no longer has changes that this region lacks",
-		[CURSORS_FORKED] = "was put back from an older copy",
-		[CURSORS_OUTDATED] = "shows that this region was put back from an older copy",
+		[CURSORS_TRIMMED] = "no longer has changes that this region needs",
+		[CURSORS_FORKED] = "was restored from an older copy",
+		[CURSORS_OUTDATED] = "shows that this region was restored from an older copy",
 	};
 
 	log_warn("table %.*s: region %.*s %s; scanning its replica instead", BYTES_ARG(l->source.sink->table.name),

@@ -73,7 +73,8 @@ static bool append_patiently(struct audit_writer *w, const char *name, struct by
 		if (last || (errno != EMFILE && errno != ENFILE))
 			return false;
 		if (!said)
-			log_warn("%s/log/%s: %m; the audit log waits for a descriptor; see `ulimit -n`", w->home, name);
+			log_warn("%s/log/%s: %m; the audit log waits for a free file descriptor; see `ulimit -n`",
+			         w->home, name);
 		last = !await_descriptor(w);
 	}
 	return true;
@@ -218,7 +219,7 @@ static bool stop(struct audit_writer *w)
 void audit_writer_close(struct audit_writer *w)
 {
 	if (w->started && !stop(w)) {
-		log_warn("%s/log: the disk does not answer; the last lines of the audit log may be lost", w->home);
+		log_warn("%s/log: the disk is not responding; the last lines of the audit log may be lost", w->home);
 		pthread_detach(w->thread);
 		return;
 	}

@@ -240,7 +240,7 @@ static struct route_table *learn_route(struct router *r, struct bytes name, cons
 		struct route_table *fresh = route_table_new(m->definition);
 
 		if (fresh == NULL || !bytes_eq(fresh->table.name, name)) {
-			log_err("memds sent a definition that cannot be read");
+			log_err("memds sent a table definition that cannot be read");
 			route_release(fresh);
 			return NULL;
 		}

@@ -299,8 +299,8 @@ static void adopt_salvage(struct lsm *s, struct lsm_job *job)
 	for (struct lsm_group *k = s->groups; k != NULL; k = k->hh.next)
 		if ((!f->change_log || change_log_id_group(k->group) > 0) && lsm_damage_assign(s, k, job->holes))
 			MEM_PUSH(hit, n, k->group);
-	log_warn("%s/%s%s is damaged or missing; a new file has its sound rows, and %s", s->dir, f->info.file,
-	         job->victims.n > 0 ? " uses a blob file that" : "",
+	log_warn("%s/%s%s is damaged or missing; its intact rows were copied to a new file, and %s", s->dir,
+	         f->info.file, job->victims.n > 0 ? " uses a blob file that" : "",
 	         n > 0 ? "the others need a repair" : "none is lost");
 	s->damage.files++;
 	s->damage.has_remains = true;

@@ -227,8 +227,8 @@ static void leave_out_lost(struct load *l)
 		free(l->run[i]);
 	}
 	if (holes > 0)
-		log_warn("%s: damage has taken rows from %zu key range%s, which the node has not repaired", l->s->dir,
-		         holes, holes > 1 ? "s" : "");
+		log_warn("%s: rows are missing from %zu damaged key range%s, which the node has not repaired",
+		         l->s->dir, holes, holes > 1 ? "s" : "");
 	if (l->s->o.losses != NULL)
 		*l->s->o.losses += l->n - kept;
 	l->n = kept;
@@ -421,7 +421,9 @@ static bool has_unlisted_runs(const char *dir)
 	if (d != NULL)
 		closedir(d);
 	if (has)
-		log_err("%s has lost its manifest; its runs are put aside, and the rows come from other replicas", dir);
+		log_err("%s has lost its manifest; moving its data files aside, and fetching the rows from other "
+		        "replicas",
+		        dir);
 	return has;
 }
 
@@ -475,7 +477,8 @@ int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next)
 	int r = s->o.look ? access(path, F_OK) : make_dir(s->dir);
 
 	if (r != 0 && s->o.look)
-		log_err("%s: no store, or one of an earlier version, which gets its new format when the node starts",
+		log_err("%s: no store found, or it is from an earlier version of ddb and will be converted when the "
+		        "node starts",
 		        s->dir);
 	if (r == 0 && load(&l, path, next) != 0) {
 		unload(&l);

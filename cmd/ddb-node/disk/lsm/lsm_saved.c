@@ -335,8 +335,8 @@ bool lsm_saved_take_over(struct lsm_saved *saved)
 	w->manifest = worker_open(w) == 0 ? open_manifest_in(w->dir, false) : NULL;
 	ok = w->manifest != NULL && copy_saved(saved);
 	if (!ok)
-		log_err("%s: its rows were not taken over; if no other replica has them, mend the cause and restart "
-		        "the node",
+		log_err("%s: its rows were not taken over; if no other replica has them, fix the cause and restart the "
+		        "node",
 		        saved->dir);
 	manifest_close(w->manifest);
 	if (w->fd >= 0)

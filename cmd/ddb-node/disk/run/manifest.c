@@ -78,15 +78,16 @@ int manifest_damaged(struct manifest *m)
 	char *wal, *aside;
 
 	if (m->read_only) {
-		log_err("%s: the manifest is damaged, or this is no file of a store", m->path);
+		log_err("%s: the manifest is damaged, or this file is not part of a store", m->path);
 		return -1;
 	}
 	if (m->verified && sql_backup_exists(m->backup)) {
-		log_err("%s: the manifest is damaged; the next start makes it anew from its backup", m->path);
+		log_err("%s: the manifest is damaged; the node will rebuild it from its backup at the next start",
+		        m->path);
 		return -1;
 	}
-	log_err("%s: the manifest is damaged, and has no sound backup; the file is put aside, and the rows come from "
-	        "other replicas",
+	log_err("%s: the manifest is damaged, and no intact backup of it exists; moving the file aside, and fetching "
+	        "the rows from other replicas",
 	        m->path);
 	set_held(m, false);
 	wal = mem_fmt("%s-wal", m->path);
@@ -265,7 +266,7 @@ static int set_up(struct manifest *m, bool *fresh)
 	}
 	m->format = (enum manifest_format)version;
 	if ((id != APPLICATION_ID || version != found) && !m->read_only) {
-		log_warn("%s is damaged: its header has a flipped bit, which is mended", m->path);
+		log_warn("%s is damaged: its header has a flipped bit, which was corrected", m->path);
 		m->mended = true;
 		if (write_header(m) != 0)
 			return -1;

@@ -62,7 +62,7 @@ uint32_t run_space(struct bytes key)
 
 int run_say_damaged(const char *path, const char *what)
 {
-	log_err("%s: %s is damaged, or this is no file of a store", path, what);
+	log_err("%s: %s is damaged, or this file is not part of a store", path, what);
 	return -1;
 }
 

@@ -252,7 +252,7 @@ static int rebuild_database(const struct sql_backup *b, const char *path, const 
 	sqlite3 *db = NULL;
 	bool ok;
 
-	log_warn("%s is damaged, or differs from its backup; it is made anew from that, and nothing is lost", path);
+	log_warn("%s is damaged, or differs from its backup; it is rebuilt from the backup, and nothing is lost", path);
 	for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
 		char *name = mem_fmt("%s%s", path + (b->name - b->path), parts[i]);
 

@@ -249,7 +249,7 @@ static struct wal_mending mend_image(struct wal_disk *d, struct examination *x)
 	log_warn("%s is damaged: %s; %s", x->path, x->fault,
 	         x->parity.covered == 0                    ? "it has no parity"
 	         : mended && m.synced <= x->parity.covered ? "no record is lost, and the file will be replaced"
-	                                                   : "its parity does not suffice to mend it");
+	                                                   : "its parity data is not enough to repair it");
 	wal_disk_image_forget(d, x->seq);
 	MEM_PUSH(d->images, d->nimages, (struct wal_disk_image){ x->seq, x->image });
 	x->image = (struct buf){ 0 };

@@ -120,8 +120,8 @@ void standing_put_back(struct node *n, uint32_t witness, bool voted)
 	n->standing.witness = witness;
 	become(n, voted ? MSG_STANDING_LATE : MSG_STANDING_PUT_BACK);
 	log_standing(n, n->standing.is);
-	log_err("this node was put back from an older copy: incarnation %u has seen its log further on; %s, and will "
-	        "rejoin as a new incarnation when its groups can do without it; " MANUAL,
+	log_err("this node was restored from an older copy of its disk: incarnation %u has seen newer entries of its "
+	        "log; %s, and will rejoin as a new incarnation when its groups can do without it; " MANUAL,
 	        witness, voted ? "it has voted since" : "it does not vote");
 }
 
@@ -191,15 +191,15 @@ void standing_tick(struct node *n)
 	struct standing *s = &n->standing;
 
 	if (s->is == MSG_STANDING_PUT_BACK && !s->retired && is_needed(n)) {
-		log_warn("other nodes were put back, too, so this one votes again; each group waits for all its "
-		         "members, and goes on with the newest entries that any of them has");
+		log_warn("other nodes were also restored from older copies, so this one votes again; each group waits "
+		         "for all its members, and continues with the newest entries that any of them has");
 		resume(n, true);
 		log_standing(n, MSG_STANDING_RESUMED);
 	} else if (s->resuming && s->logged != MSG_STANDING_SOUND) {
 		if (!is_catching_up(n))
 			log_standing(n, MSG_STANDING_SOUND); /* is durable only with the entries before it */
 	} else if (s->resuming && wal_durable(n->wal) >= s->record_end) {
-		log_info("all groups of this node go on");
+		log_info("all groups of this node have resumed");
 		s->resuming = false;
 		s->resumed_until = n->now + RESUMED_US;
 		marks_forgive(n);

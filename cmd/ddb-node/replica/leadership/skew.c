@@ -75,8 +75,8 @@ static void log_state(const struct clocks *c)
 		         "the clock of this host",
 		         ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
 	else if (c->state == MSG_CLOCK_NO_MAJORITY)
-		log_warn("the nodes' clocks are %.1f s apart, and no majority agrees: the earliest one counts; set the "
-		         "clocks of the hosts",
+		log_warn("the nodes' clocks are %.1f s apart, and no majority agrees: using the earliest one; "
+		         "synchronize the clocks of the hosts",
 		         (double)clocks_spread_us(c) / 1e6);
 	else
 		log_info("the clock agrees with the majority's again");

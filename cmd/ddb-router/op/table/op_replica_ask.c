@@ -171,7 +171,8 @@ static void on_audited(void *arg, enum net_outcome outcome, unsigned type, struc
 
 	if (outcome != NET_ANSWERED || type != MSG_region_answer || !msg_get_region_answer(body, &m, MSG_VERSION) ||
 	    m.result != RESULT_OK) {
-		log_warn("region %s is unreachable, so only this host's audit log has a request about its replica",
+		log_warn("region %s is unreachable, so a request about its replica is recorded only in this host's "
+		         "audit log",
 		         sent->region);
 		audit_count_unsent(sent->audit);
 	}
