@@ -378,7 +378,7 @@ arguments_of() { # NAME
 @test "up: a home that cannot be made is a clear error at once" {
 	touch "$TEMP/file"
 	run -9 ddb up --home "$TEMP/file"
-	assert_output --partial "cannot make the home $TEMP/file: $TEMP/file: Not a directory"
+	assert_output --partial "cannot create the home $TEMP/file: $TEMP/file: Not a directory"
 	run -9 ddb up -d --home "$TEMP/file/home"
 	assert_output --partial "Not a directory"
 }
@@ -561,7 +561,7 @@ advised() { # COMMAND
 		assert_output --partial "is not running"
 	done
 	run -2 ddb --home "$TEMP/none" status
-	assert_output --partial "\`ddb up --home $TEMP/none\` makes one"
+	assert_output --partial "\`ddb up --home $TEMP/none\` creates one"
 	curl -sf "http://127.0.0.1:$(<"$DDB_HOME/port")/"
 }
 

@@ -51,7 +51,7 @@ link_is() { # STATE
 	other create there --key id
 	assert_equal "$(ddb --home "$DDB_HOME" --region $B tables)" there
 	run -2 ddb status --region $B
-	assert_output --partial 'is a peer, and has no home'
+	assert_output --partial 'is a remote region, which does not run in'
 	ddb region remove $B
 	wait_for no_relay
 	ddb status

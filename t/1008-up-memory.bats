@@ -138,7 +138,7 @@ kill_all() {
 	rm -r "$ABANDONED"
 	run -2 ddb up --port 0
 	run -2 ddb status
-	assert_output --partial 'was in memory, and has ended'
+	assert_output --partial 'was in memory, and has stopped'
 	nothing_is_left
 }
 

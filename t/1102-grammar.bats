@@ -114,7 +114,7 @@ answering() { # ANSWER COMMAND...
 	for word in off ON list; do
 		ddb create "$T$word" --key id
 		run -0 ddb ttl "$T$word" $word </dev/null
-		assert_output --regexp "\"$word\" is taken for the name of an attribute.* --off "
+		assert_output --regexp "\"$word\" is interpreted as the name of an attribute.* --off "
 		assert_equal "$(ddb ttl "$T$word")" $word
 	done
 	ddb create "$T" --key id
@@ -133,7 +133,7 @@ answering() { # ANSWER COMMAND...
 	run -0 answering y ddb ttl "$T" off
 	assert_equal "$(ddb ttl "$T")" off
 	run -1 answering n ddb cert host add b.example
-	assert_output --partial '"add" is taken for the name of a host'
+	assert_output --partial '"add" is interpreted as the name of a host'
 	run -1 ddb cert list
 	assert_output --partial 'has no certificates'
 	assert_file_not_exists "$DDB_HOME/tls/ca-key.pem"

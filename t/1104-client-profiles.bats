@@ -35,7 +35,7 @@ user() { # [VARIABLE=VALUE...] COMMAND...
 	AWS_CONFIG_FILE=$CONFIG run -0 ddb --profile prod tables
 	assert_output --partial 'prod has no endpoint_url'
 	AWS_CONFIG_FILE=$CONFIG run -0 ddb --profile far tables
-	assert_output --partial "far has the endpoint $CLOSED, but AWS_ENDPOINT_URL_DYNAMODB comes first"
+	assert_output --partial "far has the endpoint $CLOSED, but AWS_ENDPOINT_URL_DYNAMODB takes precedence"
 	run -0 user ddb --home "$DDB_HOME" --profile far tables
 	assert_output ''
 	run -0 user ddb tables
@@ -46,7 +46,7 @@ user() { # [VARIABLE=VALUE...] COMMAND...
 	assert_output --partial 'AWS_ENDPOINT_URL is ignored'
 	printf '[default]\nendpoint_url = %s\n' "$CLOSED" >>"$CONFIG"
 	run -0 user ddb tables
-	assert_output --partial "the profile default has the endpoint $CLOSED, but $TEMP/user/.ddb comes first"
+	assert_output --partial "the profile default has the endpoint $CLOSED, but $TEMP/user/.ddb takes precedence"
 	run -0 user DDB_HOME="$DDB_HOME" ddb tables
 	assert_output ''
 }

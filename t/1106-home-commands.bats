@@ -39,7 +39,7 @@ commands() { # TARGET
 	done
 	for c in $(commands ON_PAIR); do
 		run -2 ddb --profile staging "$c"
-		assert_line --index 0 --partial '--profile do not count here'
+		assert_line --index 0 --partial '--profile are ignored by this command'
 	done
 	assert_not_exist home
 }

@@ -83,7 +83,7 @@ has_plain() {
 	run -2 ddb encrypt new-key none/key
 	mkdir home
 	run -2 ddb encrypt new-key home/key
-	assert_output --partial 'lies in the home'
+	assert_output --partial 'is inside the home'
 	(umask 077 && printf '%064d\n' {1..100} >full)
 	run -2 ddb encrypt new-key full
 	assert_output --partial 'has 100 keys'
@@ -101,7 +101,7 @@ has_plain() {
 
 @test "up: a source that gives no key is refused before a home is made" {
 	run -2 ddb up --encryption-key none
-	assert_output --partial '`ddb encrypt new-key FILE` makes one'
+	assert_output --partial '`ddb encrypt new-key FILE` creates one'
 	run -2 ddb up --encryption-key key --encryption-key-command 'cat key'
 	assert_output --partial 'not both'
 	run -2 ddb up --encryption-key /dev/null
@@ -390,7 +390,7 @@ has_plain() {
 	grep -xE '[0-9a-f]{64}' safe/archive.key
 	mv key unmounted
 	run -2 ddb encrypt new-key key
-	assert_output --partial 'put your copy of the file back first'
+	assert_output --partial 'restore the file from your copy first'
 	[ ! -e key ]
 	ddb encrypt new-key - | install -m 600 /dev/stdin key
 	run -2 ddb encrypt new-key key
@@ -401,7 +401,7 @@ has_plain() {
 @test "on: a key command that makes up its keys, or has a relative path, is refused at once" {
 	cluster_start --replicas 1
 	run -2 ddb encrypt on --key-command "$(command -v ddb) encrypt new-key -"
-	assert_output --partial 'prints another key each time'
+	assert_output --partial 'prints a different key each time'
 	run -2 ddb encrypt on --key-command keys/print
 	assert_output --partial 'its path must be absolute'
 	[ ! -e home/encryption ]

@@ -174,7 +174,7 @@ has_dropped_root() { # STATUS-FILE
 	ddb down
 	cp -a "$DDB_HOME" copy
 	run -2 ddb status --home copy
-	assert_output --partial 'may not enter a directory above it'
+	assert_output --partial 'cannot access one of its parent directories'
 	run -0 ddb wal verify copy/node-a/wal
 	chown -R 0:0 "$DDB_HOME"
 	chown $OWNER "$DDB_HOME"
@@ -197,7 +197,7 @@ has_dropped_root() { # STATUS-FILE
 		: >out
 		$line --port 0 --replicas 1 >out 2>&1 3>&- &
 		wait_for grep 'use it' out
-		assert grep "will be root's, because the owner of that directory cannot read" out
+		assert grep "will belong to root, because the owner of that directory cannot read" out
 		run -0 ddb node list
 		ddb down
 		wait $!

@@ -101,10 +101,10 @@ new_stream() {
 		      Replicas: [{Region: us-east-1, ReplicaStreamSpecification: {Tags: [{Key: b, Value: 2}]}}]
 	END
 	run -0 ddb create t.yaml --parameter Key=a --no-wait
-	refute_output --partial 'left out'
+	refute_output --regexp 'left out|tags were not set'
 	assert_equal "$(ddb tag Plain --stream) $(ddb tag Global --stream) $(ddb tag Plain)" 'a=1 b=2 '
 	run -0 ddb create unresolved t.yaml --like Plain
-	assert_output --partial 'the tags of the stream are left out'
+	assert_output --partial "the stream's tags were not set"
 	run -0 ddb create refused t.yaml --like Plain --parameter Key=aws:a
-	assert_output --partial 'the tags of the stream are left out'
+	assert_output --partial "the stream's tags were not set"
 }

@@ -170,5 +170,5 @@ router_has_missed_a_ping() {
 	kill -CONT "$(pid_of ddb-node b)"
 	fsfreeze -u "$DISK"
 	wait_for ddb status -q
-	wait_for grep -q 'no answer to a ping' "$DISK/router.log"
+	wait_for grep -q 'no response to a ping' "$DISK/router.log"
 }

@@ -53,7 +53,7 @@ is_whole() { # HOST
 		assert_output --partial 'an address is HOST or HOST:PORT'
 	done
 	run -2 at a init --addr "$NET.1" --zone "$(printf 'z%.0s' {1..56})"
-	assert_output --partial 'a zone or a name has 1 to 55'
+	assert_output --partial 'zone and --name must have 1 to 55'
 	run -2 at a init --addr 192.0.2.77 --zone a
 	assert_output --partial '192.0.2.77: this machine has no such address'
 	run -2 enrol a init --new-cluster
@@ -66,7 +66,7 @@ is_whole() { # HOST
 	run -2 enrol b join
 	assert_output --partial 'a token is missing'
 	run -2 enrol b join TOKEN
-	assert_output --partial 'this is no token'
+	assert_output --partial 'this is not a token'
 	run -2 enrol b join ddb1-00ff
 	assert_output --partial 'cut off or mistyped'
 	run -2 enrol b join --token-file "$TEMP/none"
@@ -313,7 +313,7 @@ named() { # ARG...
 	: >"$TEMP/names"
 	expect_death '.* exit 2'
 	run -2 named up -d --port 0
-	assert_output --regexp 'tls:late:700.: cannot listen: .*; see DNS or /etc/hosts'
+	assert_output --regexp 'tls:late:700.: cannot listen: .*; check DNS or /etc/hosts'
 }
 
 # bats test_tags=long

@@ -201,14 +201,14 @@ objects() { # FOLDER
 	kill -CONT "${hostd[@]}"
 	for host in a b; do
 		wait_for test ! -s "$TEMP/$host/ddb.pid"
-		grep 'a rescue has shut it out, so it serves no more' "$TEMP/$host/log/ddb.log"
+		grep 'a rescue has shut it out, so it no longer serves requests' "$TEMP/$host/log/ddb.log"
 	done
 
 	# Without its mark a home is one that has not heard of the rescue.
 	for host in a b; do
 		rm -r "$TEMP/$host/removed" "$TEMP/$host"/log/*
 		run -7 at $host up -d --port 0
-		assert_output --partial 'a rescue has shut it out, so it serves no more'
+		assert_output --partial 'a rescue has shut it out, so it no longer serves requests'
 		assert_not_exists "$TEMP/$host/log/node-$host.log"
 		run ! at $host status
 		assert_output --partial 'no longer belongs to its cluster'
@@ -254,7 +254,7 @@ by_hand() { # [LINE OF THE CLUSTER FILE]
 	dies a
 	dies c
 	run -1 on c ddb rescue --yes
-	assert_line --partial 'node b answers at tls:10.77.0.2:7001'
+	assert_line --partial 'node b is still reachable at tls:10.77.0.2:7001'
 	dies b
 	run -0 on c ddb rescue --yes
 	assert_line '  The cluster has no shared archive that could tell them of the rescue.'
@@ -278,7 +278,7 @@ by_hand() { # [LINE OF THE CLUSTER FILE]
 }
 
 is_shut_out() { # HOST
-	[ ! -s "$TEMP/$1/ddb.pid" ] && grep 'a rescue has shut it out, so it serves no more' "$TEMP/$1/log/ddb.log"
+	[ ! -s "$TEMP/$1/ddb.pid" ] && grep 'a rescue has shut it out, so it no longer serves requests' "$TEMP/$1/log/ddb.log"
 }
 
 # bats test_tags=long
@@ -364,7 +364,7 @@ dead_cluster_with_archive() {
 }
 
 has_gone_on_with_a_warning() {
-	assert_line --partial 'it is NOT KNOWN whether other hosts still write to the archive, and the rescue goes on'
+	assert_line --partial 'it is NOT KNOWN whether other hosts still write to the archive, and the rescue continues'
 	assert_line --partial 'rescued; the report and the old files are in'
 	assert_no_output search_with find "$TEMP/repo" "$TEMP/c" -name 'fence*'
 }
@@ -405,7 +405,7 @@ has_gone_on_with_a_warning() {
 	END
 	chmod +x "$TEMP/bin/ddb-archive"
 	run -0 on c "$TEMP/bin/ddb" rescue --yes
-	assert_line --partial "the watch of the archive dir:$TEMP/repo has not ended within 60 s"
+	assert_line --partial "the check for other writers to the archive dir:$TEMP/repo did not finish within 60 s"
 	has_gone_on_with_a_warning
 }
 

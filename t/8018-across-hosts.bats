@@ -36,7 +36,7 @@ ids() { # HOST TABLE
 }
 
 is_from_map() {
-	at a dump notes --eventual 2>&1 >/dev/null | grep "the schema is the routing map's"
+	at a dump notes --eventual 2>&1 >/dev/null | grep "the schema comes from the routing map"
 }
 
 # bats test_tags=long
@@ -106,7 +106,7 @@ is_from_map() {
 	dies c
 	wait_for is_from_map
 	run -0 --separate-stderr at a dump notes --eventual
-	assert_regex "$stderr" 'may lack the last acknowledged writes'
+	assert_regex "$stderr" 'the latest acknowledged writes may be missing'
 	assert_equal "$(sort <<<"$output")" "$(<"$TEMP/before")"
 	assert_equal "$(at a dump notes --eventual --no-schema | wc -l)" 50
 	assert_equal "$(at a scan notes --eventual --csv | wc -l)" 51

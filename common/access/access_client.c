@@ -118,7 +118,7 @@ void access_client_audit_command(const char *home, const char *operation, const 
 	line.resources = buf_view(&resources);
 	audit_line_put(&text, &line, clock_wall_us());
 	if (!append_changes(home, buf_view(&text)))
-		log_warn("%s/log: %m; the audit log lacks this command", home);
+		log_warn("%s/log: %m; this command was not written to the audit log", home);
 	buf_fini(&text);
 	buf_fini(&resources);
 }
@@ -148,7 +148,8 @@ static void audit_change(const char *home, const struct access_set *before, cons
 		buf_fini(&detail);
 	}
 	if (lines.n > 0 && !append_changes(home, buf_view(&lines)))
-		log_warn("%s/log: %m; the audit log lacks this change, but `ddb events` will have it", home);
+		log_warn("%s/log: %m; this change was not written to the audit log, but `ddb events` will have it",
+		         home);
 	buf_fini(&lines);
 }
 

@@ -97,7 +97,7 @@ static enum handover_answer exchange(int fd, const char *request, struct buf *wh
 	limit_receiving(fd, ANSWER_S_MAX);
 	n = send(fd, request, strlen(request), MSG_NOSIGNAL) > 0 ? recv(fd, packet, sizeof packet, 0) : -1;
 	if (n < 1) {
-		buf_str(why, "it has not answered; see its log, and `ddb status`");
+		buf_str(why, "it has not responded; see its log, and `ddb status`");
 		return HANDOVER_REFUSED;
 	}
 	buf_put(why, packet + 1, (size_t)n - 1);

@@ -100,7 +100,8 @@ int startup_reserve(struct endpoint *at, int *fd)
 int startup_refuse(const struct endpoint *at)
 {
 	if (errno == EADDRINUSE) {
-		log_err("port %d is in use by another program; port 0 finds a free one", at->port);
+		log_err("port %d is in use by another program; choose another port, or port 0 for any free one",
+		        at->port);
 		return DDB_EXIT_BUSY;
 	}
 	log_err("%s, port %d: %m", at->host, at->port);

@@ -429,7 +429,7 @@ static char *stray_in(enum profile_file file, const char *kind, const char *name
 	unsigned number = profile_read(file, &text) == 0 ? profile_find_stray(buf_view(&text), kind, name) : 0;
 
 	if (number > 0)
-		line = mem_fmt("%s:%u: this endpoint does not count; write %s", path, number,
+		line = mem_fmt("%s:%u: this endpoint is ignored; write %s", path, number,
 		               strcmp(kind, "services") == 0
 		                       ? "\"dynamodb =\", and \"endpoint_url = URL\" indented below it"
 		                       : "\"endpoint_url = URL\", indented like the profile's other settings");

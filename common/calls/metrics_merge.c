@@ -142,7 +142,7 @@ size_t metrics_merge_ask(struct metrics_merge *c, const char *home, const struct
 		metrics_merge_answers(c, asks, *all);
 	for (size_t i = 0; answered > 0 && i < *all; i++)
 		if (!asks[i].answered)
-			log_warn("%s does not answer", asks[i].name);
+			log_warn("%s is not responding", asks[i].name);
 	rpc_fanout_free(asks, *all);
 	return answered;
 }

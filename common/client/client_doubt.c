@@ -67,15 +67,15 @@ char *client_doubt_check(const struct client_doubt *d)
 	char *url = service_config_of_profile(d->config, SERVICE_DYNAMODB), *doubt = NULL;
 
 	if (d->by_url && service_config_ignores_urls(d->config))
-		log_warn("%s counts in spite of ignore_configured_endpoint_urls, because the profile is not named; "
+		log_warn("%s is used despite ignore_configured_endpoint_urls, because no profile was specified; "
 		         "give --endpoint or --profile default to choose",
 		         d->variable);
 	else if (!d->by_url && variable != NULL)
-		log_warn("%s is ignored, as ignore_configured_endpoint_urls or its variable asks, so the server is the "
-		         "cluster in %s; give --home or --endpoint to choose",
+		log_warn("%s is ignored, because ignore_configured_endpoint_urls or its environment variable is set, "
+		         "so the server is the cluster in %s; give --home or --endpoint to choose",
 		         variable, d->home);
 	else if (url != NULL && (d->named || d->variable == NULL) && !is_server(d, url))
-		log_warn("the profile %s has the endpoint %s, but %s comes first, so the server is %s; "
+		log_warn("the profile %s has the endpoint %s, but %s takes precedence, so the server is %s; "
 		         "give --endpoint%s to choose",
 		         d->config->profile, url, d->variable != NULL ? d->variable : d->home, d->url,
 		         d->variable != NULL ? "" : " or set DDB_HOME");

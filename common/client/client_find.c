@@ -148,7 +148,7 @@ static bool check_region(const struct client_place *p)
 
 	if (n > 0 && n <= SIGV4_SCOPE_BYTES_MAX && strspn(p->region, safe) == n)
 		return true;
-	log_err("region \"%s\": letters, digits and - only", p->region);
+	log_err("region \"%s\": only letters, digits and hyphens are allowed", p->region);
 	return false;
 }
 
@@ -205,8 +205,8 @@ static int use_aws(struct find *f)
 	if (f->p->region == NULL)
 		f->p->region = configured_region(f);
 	if (f->p->region == NULL) {
-		log_err("the profile %s has neither endpoint_url nor region; name an endpoint, a home, or a region of "
-		        "AWS",
+		log_err("the profile %s has neither endpoint_url nor region; specify an endpoint, a home, or an AWS "
+		        "region",
 		        f->config.profile);
 		return DDB_EXIT_USAGE;
 	}
@@ -518,7 +518,7 @@ static int load_key(const struct find *f)
 	if (f->p->doubt != NULL)
 		log_info("note: %s", f->p->doubt);
 	if (result == PROVIDER_REFUSED && f->way == BY_REGION && f->profile == NULL && !f->o.named_only) {
-		log_err("there is no cluster in ~/.ddb either; `ddb up` makes one");
+		log_err("there is no cluster in ~/.ddb either; `ddb up` creates one");
 		home_installed_mention(NULL);
 	}
 	return result == PROVIDER_UNAVAILABLE ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_REFUSED;
@@ -547,8 +547,8 @@ static int check_account(const struct find *f)
 	if (!f->o.named_only || f->profile != NULL || !is_aws(f) || cred_is_in_env(NULL) || named == NULL ||
 	    strcmp(named, "default") == 0)
 		return 0;
-	log_err("the environment or a global option names the profile %s, which does not count here; name the profile "
-	        "among the options of this server, or unset AWS_PROFILE and AWS_DEFAULT_PROFILE",
+	log_err("the environment or a global option names the profile %s, which is not used here; specify the profile "
+	        "in the options of this server, or unset AWS_PROFILE and AWS_DEFAULT_PROFILE",
 	        named);
 	return DDB_EXIT_USAGE;
 }

@@ -23,7 +23,7 @@ void sealed_value_put(struct buf *out, uint64_t key, struct sealed_value_place p
 
 void sealed_value_say_altered(const char *path)
 {
-	log_err("%s has sound checksums, but does not decrypt: somebody has altered it, or the memory was faulty; "
+	log_err("%s has valid checksums, but does not decrypt: somebody has altered it, or the memory was faulty; "
 	        "nothing was changed; see A FILE THAT DOES NOT DECRYPT in ddb-encryption(7)",
 	        path);
 }

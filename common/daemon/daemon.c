@@ -73,8 +73,8 @@ static bool may_open_enough(void)
 	}
 	if (files.rlim_max >= DAEMON_FILES_MIN)
 		return true;
-	log_err("%llu files may be open at once, %d are needed: see `ulimit -n`", (unsigned long long)files.rlim_max,
-	        DAEMON_FILES_MIN);
+	log_err("the limit on open files is %llu, but %d are needed; raise it (`ulimit -n`)",
+	        (unsigned long long)files.rlim_max, DAEMON_FILES_MIN);
 	return false;
 }
 
@@ -347,7 +347,7 @@ static int open_loop(struct daemon *d)
 	if (!may_open_enough())
 		return DDB_EXIT_USAGE;
 	if (uv_loop_init(&d->loop) != 0) {
-		log_err("cannot make an event loop: %m");
+		log_err("cannot create an event loop: %m");
 		return DDB_EXIT_IO;
 	}
 	d->open = true;

@@ -70,8 +70,9 @@ int late_address_of_host(const char *home, const struct cluster *c)
 	int code = 0;
 
 	if (own != NULL && snprintf(at.host, sizeof at.host, "%s", own) < (int)sizeof at.host)
-		code = await_address(at, mem_fmt("if it has a new one, stop the service, and run `ddb address%s NEW`",
-		                                 option));
+		code = await_address(
+			at,
+			mem_fmt("if its address has changed, stop the service, and run `ddb address%s NEW`", option));
 	/* A cluster file that was written by hand does not say which address is this host's. */
 	if (notify_is_on() && own == NULL && !has_process_here(home, c)) {
 		log_err("waiting for an address: none of those in %s/cluster belongs to this machine", home);
@@ -92,7 +93,7 @@ int late_address_of_settings(const struct settings_state *s)
 		struct endpoint at;
 
 		if (info->type == SETTING_IS_ADDRESS && text != NULL && endpoint_parse(text, &at))
-			code = await_address(at, mem_fmt("it is that of the setting %s", info->name));
+			code = await_address(at, mem_fmt("the address comes from the setting %s", info->name));
 	}
 	return code;
 }

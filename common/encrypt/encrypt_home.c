@@ -196,7 +196,7 @@ static void warn_of_same_disk(const char *home, const char *file)
 	struct stat ours, its;
 
 	if (stat(home, &ours) == 0 && stat(file, &its) == 0 && ours.st_dev == its.st_dev)
-		log_warn("the key file %s lies on the same file system as the home, so whoever gets that disk can read "
+		log_warn("the key file %s is on the same file system as the home, so whoever gets that disk can read "
 		         "the data; see ddb-encryption(7)",
 		         file);
 }
@@ -272,7 +272,7 @@ void encrypt_home_tell_archive_key(const char *home)
 	struct cluster c = { 0 };
 	bool has_kit = cluster_load(home, &c) == 0 && (c.hosts_n > 0 || c.archive.url != NULL);
 
-	log_warn("the archive has got a key of its own, without which no backup can be read; keep a copy of what `ddb "
+	log_warn("the archive now has a key of its own, without which no backup can be read; keep a copy of what `ddb "
 	         "%s%s` prints%s",
 	         has_kit ? "kit save -" : "encrypt cat " SETTINGS_ARCHIVE_KEY_FILE, option,
 	         has_kit && c.archive.url == NULL ? " once the archive is set" : "");

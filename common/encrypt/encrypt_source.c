@@ -68,7 +68,7 @@ int encrypt_source_check_place(const char *path, const char *home)
 		inside = is_home(dir, home);
 	}
 	if (inside)
-		log_err("the key file %s lies in the home %s, " OUTSIDE, path, dir);
+		log_err("the key file %s is inside the home %s, " OUTSIDE, path, dir);
 	else if (home != NULL && stat(path, &st) == 0 && st.st_nlink > 1 && (link = find_link(home, &st, 0)) != NULL)
 		log_err("the key file %s is also %s, " OUTSIDE, path, link);
 	inside |= link != NULL;
@@ -91,7 +91,7 @@ static int choose_file(struct encrypt_source *s, const char *file, const char *h
 	if (secret_path(file, path) == NULL || realpath(path, real) == NULL) {
 		log_err("the key file %s cannot be read: %m%s", file,
 		        errno == ENOENT && home != NULL && !home_has(home, HOST_KEYS_FILE)
-		                ? "; `ddb encrypt new-key FILE` makes one"
+		                ? "; `ddb encrypt new-key FILE` creates one"
 		                : "");
 		return DDB_EXIT_USAGE;
 	}
@@ -151,7 +151,7 @@ bool encrypt_source_is_repeatable(const struct encrypt_source *s, struct buf *wh
 
 	if (ok && s->at.command != NULL && host_keys_hold(buf_view(&list)) != s->at.key) {
 		buf_fmt(why,
-		        "the key command `%.200s` prints another key each time; it must print keys that are kept "
+		        "the key command `%.200s` prints a different key each time; it must print keys that are stored "
 		        "somewhere",
 		        s->at.command);
 		ok = false;

@@ -53,7 +53,7 @@ void command_exec(const char *program, const char *const *argv)
 
 	/* The second way serves without /proc, and when an upgrade has replaced this program's file. */
 	if (realpath(SPAWN_SELF, own) == NULL && realpath((const char *)getauxval(AT_EXECFN), own) == NULL) {
-		log_err("%s cannot be found, because the file of this program has gone: %m", program);
+		log_err("%s cannot be found, because this program's executable was moved or deleted: %m", program);
 		log_queue_exit(DDB_EXIT_USAGE);
 	}
 	path = mem_fmt("%.*s/%s", (int)(strrchr(own, '/') - own), own, program);

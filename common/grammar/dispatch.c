@@ -307,7 +307,8 @@ int dispatch_main(const char *program, const struct opt_command *own, int argc, 
 	if (strcmp(argv[i], "version") == 0)
 		return version(argc - i, argv + i);
 	if (c != NULL && c->target == COMMAND_ON_PAIR && (g.endpoint != NULL || g.profile != NULL))
-		log_warn("--endpoint and --profile do not count here; name the servers with --from-... and --to-...");
+		log_warn("--endpoint and --profile are ignored by this command; specify the servers with --from-... "
+		         "and --to-...");
 	if (c != NULL)
 		return own[c - command_table].run(argc - i, argv + i);
 	target_check_program(argv + i);

@@ -43,8 +43,8 @@ bool verb_confirm_name(const char *name, const char *taken_for)
 	if (!has_word(UNLIKELY_NAMES, name, strncasecmp))
 		return true;
 	if (isatty(STDIN_FILENO) && isatty(STDERR_FILENO))
-		return command_confirm("\"%s\" is taken for %s.  Continue?", name, taken_for);
-	log_warn("\"%s\" is taken for %s", name, taken_for);
+		return command_confirm("\"%s\" is interpreted as %s.  Continue?", name, taken_for);
+	log_warn("\"%s\" is interpreted as %s", name, taken_for);
 	return true;
 }
 

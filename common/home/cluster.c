@@ -153,7 +153,7 @@ void cluster_clear_addrs(struct cluster_addrs *a)
 bool cluster_lists(const struct cluster_addrs *a, const char *program)
 {
 	if (a->n == 0)
-		log_err("ddb-%s cannot be asked, because the cluster file has no line \"%s ADDRESS\"; see "
+		log_err("ddb-%s cannot be contacted, because the cluster file has no line \"%s ADDRESS\"; see "
 		        "ddb-cluster(5)",
 		        program, program);
 	return a->n > 0;

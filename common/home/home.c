@@ -150,7 +150,7 @@ int home_make(const char *home)
 		rc = make_dir(path);
 	}
 	if (rc != 0)
-		log_err("cannot make the home %s: %s: %m", home, path);
+		log_err("cannot create the home %s: %s: %m", home, path);
 	free(path);
 	return rc == 0 ? 0 : DDB_EXIT_IO;
 }
@@ -189,8 +189,8 @@ static int lock_file(const char *home, const char *name, int *code)
 		if (!wait_more(&w)) {
 			*code = DDB_EXIT_BUSY;
 			if (pidfile_read(path, &other) == PIDFILE_HELD)
-				log_err("%s is in use: process %d runs it; `ddb down%s` ends that", home, (int)other,
-				        option);
+				log_err("%s is in use: process %d runs it; to stop it, run `ddb down%s`", home,
+				        (int)other, option);
 			else
 				log_err("%s is in use by another process, perhaps in another container", home);
 			close(fd);
@@ -288,12 +288,14 @@ int home_say_away(const char *home)
 		log_err("%s %s", home, loss);
 		code = state == PIDFILE_FREE ? DDB_EXIT_USAGE : code;
 	} else if (state == PIDFILE_FOREIGN && file_exists(home, "port")) {
-		log_err("the cluster of %s runs in another container, and does not answer here; run this command there",
+		log_err("the cluster of %s runs in another container, and cannot be reached from here; run this "
+		        "command there",
 		        home);
 	} else if (state != PIDFILE_FREE) {
 		log_err("the cluster of %s is not ready yet", home);
 	} else if (home_memory_is(home) && !home_exists(home)) {
-		log_err("the cluster of %s was in memory, and has ended; `ddb up --in-memory` starts a new one", home);
+		log_err("the cluster of %s was in memory, and has stopped; `ddb up --in-memory` starts a new one",
+		        home);
 		code = DDB_EXIT_USAGE;
 	} else if (home_exists(home) && file_exists(home, "removed")) {
 		log_err("the host of %s is not running, and no longer belongs to its cluster; `ddb up%s` says why, and "
@@ -308,7 +310,7 @@ int home_say_away(const char *home)
 			log_err("%s: %m", home);
 		else if (!home_installed_say_empty(option[0] == '\0' && home_named(NULL) == NULL ? HOME_INSTALLED
 		                                                                                 : home))
-			log_err("%s: no cluster here; `ddb up%s` makes one", home, option);
+			log_err("%s: no cluster here; `ddb up%s` creates one", home, option);
 		code = DDB_EXIT_USAGE;
 	}
 	if (state == PIDFILE_FREE)
@@ -456,8 +458,8 @@ bool home_say_lost(const char *home, const struct cluster *c)
 		buf_fini(&who);
 		return false;
 	}
-	log_err("%.*s: the log was damaged or wiped; without %zu of %zu nodes nobody can tell what was acknowledged, "
-	        "so the cluster cannot serve",
+	log_err("%.*s: the log was damaged or wiped; without %zu of %zu nodes ddb cannot tell which writes were "
+	        "acknowledged, so the cluster cannot serve requests",
 	        BYTES_ARG(who), quorum, zones);
 	log_err("ddb has deleted nothing: copy %s before you do anything else, then read LOST NODES in ddb-up(1); "
 	        "if the files are lost for good, `ddb rescue` makes a cluster of what is left",

@@ -91,7 +91,7 @@ char *home_memory_make(int *lock)
 	}
 	home = mem_fmt("%s/" HOME_MEMORY_PREFIX "XXXXXX", real);
 	if (mkdtemp(home) == NULL) {
-		log_err("cannot make a home in %s: %m; set TMPDIR to another directory", real);
+		log_err("cannot create a home in %s: %m; set TMPDIR to another directory", real);
 	} else if ((*lock = make_mark(home)) < 0) {
 		log_err("%s/" MARK ": %m", home);
 		home_remove(home);
@@ -146,7 +146,8 @@ int home_memory_enter(const char *home)
 	abandoned = is_abandoned(mark);
 	close(mark);
 	if (abandoned) {
-		log_err("%s was never synced, and its `ddb up --in-memory` has ended, so it cannot be opened again",
+		log_err("%s was never synced to disk, and its `ddb up --in-memory` has exited, so it cannot be opened "
+		        "again",
 		        home);
 		return DDB_EXIT_USAGE;
 	}

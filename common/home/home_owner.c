@@ -130,9 +130,10 @@ void home_owner_choose(const char *wanted, const char *const *needed, size_t n)
 
 	for (size_t i = 0; is_open && i < n; i++)
 		if (needed[i] != NULL && is_closed_to_owner(home, needed[i])) {
-			log_warn("the new cluster in %s will be root's, because the owner of that directory cannot "
-			         "read %s",
-			         home, needed[i]);
+			log_warn(
+				"the new cluster in %s will belong to root, because the owner of that directory cannot "
+				"read %s",
+				home, needed[i]);
 			privilege_stay_root();
 			break;
 		}

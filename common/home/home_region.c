@@ -104,10 +104,10 @@ static bool stands_for(const char *home, const char *region, bool global)
 		return rc > 0; /* the caller says that there is no cluster */
 	may = (c.region != NULL && strcmp(c.region, region) == 0) || (global && c.peers_n == 0);
 	if (!may && cluster_peer(&c, region) != NULL)
-		log_err("region %s is a peer, and has no home in %s; run this command on one of its hosts", region,
-		        home);
+		log_err("region %s is a remote region, which does not run in %s; run this command on one of its hosts",
+		        region, home);
 	else if (!may)
-		log_err("%s has no region %s; `ddb region list` shows its peers", home, region);
+		log_err("%s has no region %s; `ddb region list` shows the remote regions", home, region);
 	cluster_fini(&c);
 	return may;
 }

@@ -219,8 +219,8 @@ bool host_cert_renew(const char *home, const struct cluster *c, bool wait)
 		if (ok)
 			log_info("renewed this host's certificate");
 		else
-			log_warn("this host's certificate cannot be renewed, and other hosts will refuse it when it "
-			         "ends; copy " HOST_CERT_AUTHORITY " and " HOST_CERT_AUTHORITY_KEY
+			log_warn("this host's certificate cannot be renewed, and other hosts will reject it when it "
+			         "expires; copy " HOST_CERT_AUTHORITY " and " HOST_CERT_AUTHORITY_KEY
 			         " from another host");
 	}
 	if (lock >= 0)

@@ -90,7 +90,7 @@ static void reject_connection(struct http_server *s, struct http_conn *c)
 {
 	s->counts.full++;
 	if (!s->full_logged)
-		log_warn("http: %u connections are open, which is the limit, and none is idle: new ones are refused",
+		log_warn("http: %u connections are open, which is the limit, and none is idle: new ones are rejected",
 		         s->budget->connections - 1);
 	s->full_logged = true;
 	http_conn_turn_away(c);

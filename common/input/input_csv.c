@@ -151,7 +151,8 @@ static bool read_quoted(struct reading *x, const uint8_t *from)
 	x->row->ambiguous = x->style == INPUT_CSV_EITHER && !needed;
 	if (x->row->ambiguous)
 		return bad(x, from,
-		           "quotes that may belong to the text: --format csv takes them off, --format tsv keeps them");
+		           "the quotes may be part of the text: use --format csv to remove them, or --format tsv to "
+		           "keep them");
 	x->row->quotes = true;
 	add_cell(x, from, at);
 	return true;

@@ -158,7 +158,7 @@ const char *join_token_parse(struct bytes text, struct join_token *t)
 	if (text.n == 0)
 		return "the token is empty";
 	if (text.n > JOIN_TOKEN_TEXT_BYTES_MAX || !bytes_starts(text, BYTES_LIT(JOIN_TOKEN_PREFIX)))
-		return "this is no token: those of `ddb init` and `ddb token` begin with " JOIN_TOKEN_PREFIX;
+		return "this is not a token: tokens from `ddb init` and `ddb token` begin with " JOIN_TOKEN_PREFIX;
 	if (decode(text, &raw)) {
 		struct cur c = cur_of(buf_view(&raw));
 

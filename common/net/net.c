@@ -386,7 +386,8 @@ static void seek_listener(struct net_timer *t)
 	if (net_port_seek(s->port))
 		return;
 	if (++s->seeks == SEEKS_UNSAID)
-		log_warn("%s: cannot listen yet: the other processes at this port hang; see `ddb status`",
+		log_warn("%s: cannot listen yet: the other processes that share this port are not responding; see `ddb "
+		         "status`",
 		         s->addr.text);
 	net_set_timer(s->net, t, clock_ms() + wait_backoff(NET_RETRY_MS_MIN, NET_RETRY_MS_MAX, s->seeks),
 	              seek_listener);

@@ -86,7 +86,7 @@ static int init_host(struct net_addr *a, bool tls, bool lazily)
 	    !bytes_u64((struct bytes){ (const uint8_t *)colon + 1, digits }, UINT16_MAX, &port))
 		return fail(a, tls ? "not of the form tls:HOST:PORT" : "not of the form tcp:HOST:PORT");
 	if (colon[1 + digits] == '/' && (a->sibling = endpoint_parse_tls(a->text, &(struct endpoint){ 0 })) == 0) {
-		log_err("%s: the number behind the port must be 2 to %d", a->text, ENDPOINT_SIBLINGS_MAX);
+		log_err("%s: the number after the port must be 2 to %d", a->text, ENDPOINT_SIBLINGS_MAX);
 		return -1;
 	}
 	if (from[0] == '[' && from[n - 1] == ']') {
@@ -138,7 +138,7 @@ static const char *find_own(struct net_addr *a)
 	if (rc != 0)
 		return gai_strerror(rc);
 	set_port(&a->sock, a->port);
-	return net_addr_is_here(a) ? NULL : "the name leads to no address of this machine";
+	return net_addr_is_here(a) ? NULL : "the name does not resolve to an address of this machine";
 }
 
 /* A container's name may be unknown at first, or still lead to its predecessor. */
@@ -155,7 +155,7 @@ int net_addr_init_own(struct net_addr *a, const char *text)
 	a->is_name = false;
 	if (why == NULL)
 		return rc;
-	log_err("%s: cannot listen: %s; see DNS or /etc/hosts", text, why);
+	log_err("%s: cannot listen: %s; check DNS or /etc/hosts", text, why);
 	net_addr_fini(a);
 	return -1;
 }

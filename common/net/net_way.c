@@ -591,7 +591,7 @@ void net_way_silent(struct net_conn *c)
 	p->net->silences++;
 	p->said = true;
 	if (!p->auxiliary)
-		say(p, "%s: no answer to a ping; the process or its host hangs, or the link is broken",
+		say(p, "%s: no response to a ping; the process or its host is hung, or the link is broken",
 		    c->instance->addr.text);
 	c->instance->ask_at_ms = clock_ms();
 	leave_current(p);

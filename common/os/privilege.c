@@ -128,7 +128,7 @@ static bool set_ids(const struct privilege *to)
 
 [[noreturn]] static void stop_as_wrong_user(void)
 {
-	log_err("cannot give up the privileges of root: %m");
+	log_err("cannot drop root privileges: %m");
 	_exit(DDB_EXIT_IO);
 }
 
@@ -379,8 +379,8 @@ bool privilege_become_owner(const char *home)
 	if (!file_exists(home, "cluster") && errno == ENOENT)
 		return true; /* a new cluster there will be root's */
 	if (error == EACCES)
-		log_err("%s belongs to %s, who may not enter a directory above it; move it, or make it root's with "
-		        "`chown -R`",
+		log_err("%s belongs to %s, who cannot access one of its parent directories; move it, or make root its "
+		        "owner with `chown -R`",
 		        home, owner.name);
 	else
 		log_err("%s belongs to %s, and root cannot become that user here: %s; run this command as that user",

@@ -102,7 +102,7 @@ static int wait_gone(struct data *d, struct gone_wait *g)
 			return is_missing(d) ? 0 : data_fail(d);
 		if (g->was_leaving && is_usable(d)) {
 			log_err("%s: the table is in use again: it was kept as the last copy of a global table, or "
-			        "created anew; see `ddb events`",
+			        "created again; see `ddb events`",
 			        d->table);
 			return DDB_EXIT_NEGATIVE;
 		}
@@ -112,7 +112,7 @@ static int wait_gone(struct data *d, struct gone_wait *g)
 		if (clock_ms() >= g->explain_at && read_answer(d))
 			explain_wait(d, g);
 	} while (wait_more(&w));
-	log_err("%s: still not gone after %d s; the server goes on with the deletion", d->table, WAIT_MS_MAX / 1000);
+	log_err("%s: still not deleted after %d s; the deletion continues on the server", d->table, WAIT_MS_MAX / 1000);
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -199,7 +199,7 @@ static void tag_stream(struct data *d, struct bytes tags)
 		code = data_call(d, "TagResource");
 	}
 	if (code != 0)
-		log_warn("%s: the tags of the stream are left out; `ddb tag --stream` sets them", d->table);
+		log_warn("%s: the stream's tags were not set; set them with `ddb tag --stream`", d->table);
 	free(arn);
 }
 
@@ -211,10 +211,10 @@ static int set_later(struct data *d, struct bytes line, const char *ttl)
 	int code = ttl != NULL ? table_settings_set_ttl(d, ttl, true) : 0;
 
 	if (code != 0)
-		log_err("%s: the table was made, but without time to live%s", d->table,
+		log_err("%s: the table was created, but without time to live%s", d->table,
 		        recovery ? " and point-in-time recovery" : "");
 	if (code == 0 && recovery && set_recovery(d, specification) != 0) {
-		log_err("%s: the table was made, but without point-in-time recovery", d->table);
+		log_err("%s: the table was created, but without point-in-time recovery", d->table);
 		code = DDB_EXIT_INCOMPLETE;
 	}
 	if (json_member(line, SCHEMA_STREAM_TAGS, &tags))

@@ -122,7 +122,7 @@ int data_fail(const struct data *d)
 	if (d->table != NULL && strcmp(d->answer.type, "ResourceNotFoundException") == 0)
 		isolation_explain(d->client, "was used", d->table);
 	if (d->table != NULL && strcmp(d->table, "list") == 0 && strstr(d->answer.type, "NotFoundException") != NULL)
-		log_info("note: \"list\" was taken for the name of a table; ddb backup and ddb export take --list, and "
+		log_info("note: \"list\" was interpreted as a table name; ddb backup and ddb export take --list, and "
 		         "`ddb tables` lists the tables");
 	return client_exit(&d->answer);
 }
@@ -151,10 +151,9 @@ int data_describe(struct data *d)
 	if (code != 0)
 		return code;
 	if (json_member(buf_view(&d->answer.body), "FromRoutingMap", &table))
-		log_warn(
-			"%s: the cluster's catalogue does not answer, so the schema is the routing map's, and may lack "
-			"the last change; without a quorum the items may lack the last acknowledged writes, too",
-			d->table);
+		log_warn("%s: the cluster's catalogue is not responding, so the schema comes from the routing map and "
+		         "may be out of date; without a quorum, the latest acknowledged writes may be missing, too",
+		         d->table);
 	if (json_member(buf_view(&d->answer.body), "Table", &table) && schema_read(&d->schema, table))
 		return 0;
 	log_err("DescribeTable: malformed response from the server");

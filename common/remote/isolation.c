@@ -42,11 +42,12 @@ void isolation_check(const struct client *c, const struct client_opts *where)
 	if ((!other_key && !other_region) || !isolates(home_named(client_home(c)), false))
 		return;
 	if (other_key)
-		log_warn(WHY ", and this command uses the home's key, not %s; for that one set AWS_SECRET_ACCESS_KEY, "
-		             "too, and give --endpoint %s without --home",
+		log_warn(WHY ", and this command uses the home's key, not %s; to use that key, also set "
+		             "AWS_SECRET_ACCESS_KEY, and give --endpoint %s without --home",
 		         key, client_endpoint(c));
 	else
-		log_warn(WHY ", and this command uses the home's region %s; for that of AWS_REGION give --region %s",
+		log_warn(WHY
+		         ", and this command uses the home's region %s; to use the one in AWS_REGION, give --region %s",
 		         client_region(c), region);
 }
 

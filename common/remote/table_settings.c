@@ -61,7 +61,7 @@ char *table_settings_arn(struct data *d, int *code)
 	if (*code == 0 && json_member(buf_view(&d->schema.text), "TableArn", &raw))
 		arn = json_member_decode(raw);
 	if (*code == 0 && arn == NULL) {
-		log_err("DescribeTable: no TableArn in the answer");
+		log_err("DescribeTable: no TableArn in the response");
 		*code = DDB_EXIT_UNAVAILABLE;
 	}
 	return arn;
@@ -74,7 +74,7 @@ char *table_settings_stream_arn(struct data *d, int *code)
 	*code = data_describe(d);
 	arn = *code == 0 ? json_member_text(buf_view(&d->schema.text), "LatestStreamArn") : NULL;
 	if (*code == 0 && arn == NULL) {
-		log_err("%s has no stream; `ddb tail --enable` gives it one", d->table);
+		log_err("%s has no stream; enable one with `ddb tail --enable`", d->table);
 		*code = DDB_EXIT_NEGATIVE;
 	}
 	return arn;

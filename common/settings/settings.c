@@ -82,8 +82,8 @@ static const char *why_not_stored(const char *name)
 	} others[] = {
 		{ { "any-key", "open-to-network", "origin", "host-name", "any-origin", "like-local", "isolate",
 		    "seed" },
-		  "is never stored, so that no later start serves without signatures by accident; give it as an option "
-		  "of each `ddb up`" },
+		  "is never stored, so that a later start cannot accidentally accept unsigned requests; give it as an "
+		  "option of each `ddb up`" },
 		{ { "replicas", "region", "account", "format-level" },
 		  "is an option of the first `ddb up`, and the home keeps it" },
 		{ { "credentials", "throttle", "regions", "region-delay" },

@@ -323,7 +323,7 @@ int tls_ctx_reload(struct tls_ctx *c)
 	left = tls_ctx_end(c) - (int64_t)time(NULL);
 	if (c->authority != NULL && left < SOON_S)
 		log_warn("%s: the certificate %s; `ddb cert host` renews it", c->cert,
-		         left < 0 ? "has expired, so other hosts refuse it" : "expires within 30 days");
+		         left < 0 ? "has expired, so other hosts reject it" : "expires within 30 days");
 	return 0;
 }
 

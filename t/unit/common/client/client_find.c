@@ -159,7 +159,7 @@ TEST(an_endpoint_that_does_not_count_does_not_lead_to_aws)
 		char *text = mem_fmt("[default]\n" KEY("K") "%s", wrong[i]);
 
 		aws_config(&a, text);
-		check_refused(NO_OPTS, ": this endpoint does not count");
+		check_refused(NO_OPTS, ": this endpoint is ignored");
 		free(text);
 	}
 	aws_config(&a, "[default]\n" KEY("K") "endpoint_discovery_enabled = true\ns3 =\n  endpoint_url = http://s3.test\nservices = s\n"
@@ -277,7 +277,7 @@ TEST(named_only_takes_nothing_from_the_environment_but_a_key)
 	unsetenv("AWS_ACCESS_KEY_ID");
 	unsetenv("AWS_SECRET_ACCESS_KEY");
 	check_place(OPTS(.named_only = true, .endpoint = "http://own.test"), "http://own.test = = us-east-1 DEFAULT");
-	check_refused(OPTS(.named_only = true, .region = "eu-west-2"), "names the profile far, which does not count here");
+	check_refused(OPTS(.named_only = true, .region = "eu-west-2"), "names the profile far, which is not used here");
 	remove_home();
 	aws_end(&a);
 }

@@ -181,10 +181,10 @@ TEST(rows_that_are_wrong_are_told)
 		{ "id:S,a\n1.0,y\nTotal,y\n", "{\"a\":\"y\",\"id\":\"1.0\"}\n{\"a\":\"y\",\"id\":\"Total\"}\n" },
 		{ "id,a,b,c\nTotal,,,5\nTotal,x,y,z\n", "!2 column id: \"Total\" begins what may be a row of totals; --format csv takes it as an item\n"
 		                                       "{\"a\":\"x\",\"b\":\"y\",\"c\":\"z\",\"id\":\"Total\"}\n" },
-		{ "id,year\n1,\"1,200.5\"\n", "!2 column year: \"1,200.5\" has separators of thousands; --decimal-point reads it\n" },
+		{ "id,year\n1,\"1,200.5\"\n", "!2 column year: \"1,200.5\" has thousands separators; --decimal-point reads it\n" },
 		{ "id,a:BOOL\n1,maybe\n", "!2 column a: \"maybe\" is neither true nor false\n" },
 		{ "id\ta\n1\tC:\\new\n", "!2 byte 2: a backslash that may begin an escape: use --format tsv if it does, or else --format csv\n" },
-		{ "id\ta\n1\t\"x\"\n2\t\"x,\"\n3\t\"x\"", "!2 byte 2: quotes that may belong to the text: --format csv takes them off, --format tsv keeps them\n"
+		{ "id\ta\n1\t\"x\"\n2\t\"x,\"\n3\t\"x\"", "!2 byte 2: the quotes may be part of the text: use --format csv to remove them, or --format tsv to keep them\n"
 		                                          "{\"a\":\"x,\",\"id\":\"2\"}\n{\"a\":\"x\",\"id\":\"3\"}\n" },
 		{ "id,a\n1,Zo\xeb\n", "!2 byte 4: not UTF-8 but perhaps Windows-1252: --encoding cp1252 reads it\n" },
 		{ "name,year\nx,1\n", "no" },
