@@ -62,11 +62,11 @@ tables_for_sdks() {
 		[[ $status == [12] ]] || fail "ddb fault $words: exit $status"
 		assert_output --partial "$text"
 	done <<-'END'
-		add --table abc|say what is to happen
+		add --table abc|no fault given
 		add --error 1 --throttle 1|are two faults
-		add --error 2|"2" is no share
-		add --error 0|"0" is no share
-		add --error nan|"nan" is no share
+		add --error 2|"2" is not a share
+		add --error 0|"0" is not a share
+		add --error nan|"nan" is not a share
 		add --error 1 --share 0.5|has its share already
 		add --error 1 --op putitem|no operation "putitem"
 		add --error 1 --op ddb_Testing.ClearFaults|no operation "ddb_Testing.ClearFaults"

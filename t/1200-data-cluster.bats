@@ -193,7 +193,7 @@ fill() {
 	run -2 ddb put "$T" '{"other":"a"}'
 	assert_output "ddb: ValidationException: One or more parameter values were invalid: Missing the key pk in the item"
 	run -2 ddb put "$T" <<<$'{"pk":"h"}\n{"other":"a"}'
-	assert_output --regexp $'^ddb: ValidationException: .*\nddb: '"$T"': standard input: line 2 and what follows were not put$'
+	assert_output --regexp $'^ddb: ValidationException: .*\nddb: '"$T"': standard input: line 2 and the lines after it were not put$'
 	run -2 ddb put "$T" '{"pk":"a"} x'
 	run -2 ddb put "$T" "$DIR/no such file"
 }
@@ -211,11 +211,11 @@ fill() {
 	} >"$DIR/in"
 	run -10 ddb load "$T" "$DIR/in" --rejects "$DIR/bad"
 	assert_line "ddb: $T: $DIR/in: line 2: no key attribute n (N)"
-	assert_line "ddb: $T: $DIR/in: line 3: a key attribute of another type: its n (N)"
+	assert_line "ddb: $T: $DIR/in: line 3: a key attribute of the wrong type: its n (N)"
 	assert_line --partial "line 4: byte 0"
 	assert_line --partial "line 5: an empty key attribute: pk"
 	assert_line --partial "line 6: an item of 4100"
-	assert_line "ddb: $T: 2 items written, 5 lines refused"
+	assert_line "ddb: $T: 2 items written, 5 lines rejected"
 	diff <(sed -n 2,6p "$DIR/in") "$DIR/bad"
 	run -0 ddb scan "$T" --count
 	assert_output 2

@@ -227,7 +227,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	assert_equal "$(body $((before + 2)))" '{"TableName":"t","GlobalSecondaryIndexUpdates":[{"Create":{"IndexName":"new","KeySchema":[{"AttributeName":"g2","KeyType":"HASH"},{"AttributeName":"size","KeyType":"RANGE"}],"Projection":{"ProjectionType":"KEYS_ONLY"}}}],"AttributeDefinitions":[{"AttributeName":"g2","AttributeType":"S"},{"AttributeName":"size","AttributeType":"N"}]}'
 	answers "200 $TABLE" "$NO_ITEMS" '200 {}' "200 ${new/STATUS/CREATING}" "200 $TABLE"
 	run -1 ddb index t add new=g2:S
-	assert_output 'ddb: t: somebody has dropped the index new'
+	assert_output 'ddb: t: another client has dropped the index new'
 	answers "200 ${new/STATUS/ACTIVE}" '200 {}' "200 ${new/STATUS/DELETING}" "200 $TABLE"
 	before=$(($(count) + 1)) # DescribeTable says whether it is a vector index
 	run -0 ddb index t drop new
@@ -259,7 +259,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	assert_equal "$(body 3 '.AttributeDefinitions | map(.AttributeType) | join("")')" '"NN"'
 	answers "200 $TABLE" "$(items '{"N":"1"}' '{"S":"x"}' '{"N":"2"}')"
 	run -2 ddb index t add new=g2
-	assert_output 'ddb: t: g2 is N in 2 items, S in 1 item; an index holds one type, S, N or B: say which, as in g2:N'
+	assert_output 'ddb: t: g2 is N in 2 items, S in 1 item; an index key has one type, S, N or B: choose one, as in g2:N'
 	answers "200 $TABLE" "$(items '{"BOOL":true}')"
 	run -2 ddb index t add new=g2
 	assert_output --partial 'g2 is BOOL in 1 item'
@@ -267,10 +267,10 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	# Said by the user, it is made, and told.
 	answers "200 $TABLE" "$(items '{"N":"1"}')" '200 {}'
 	run -0 ddb index t add new=g2:S --no-wait
-	assert_output 'ddb: t: g2 is N in 1 item; the index holds those with S, and there are none'
+	assert_output 'ddb: t: g2 is N in 1 item; the index includes only items with type S, and there are none'
 	answers "200 $TABLE" "$(items '{"N":"1"}' '{"NULL":true}')" '200 {}'
 	run -0 ddb index t add new=g2 --no-wait
-	assert_output 'ddb: t: g2 is N in 1 item, NULL in 1 item; the index holds those with N'
+	assert_output 'ddb: t: g2 is N in 1 item, NULL in 1 item; the index includes only items with type N'
 }
 
 @test "wire: index says what it cannot do" {
@@ -362,7 +362,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 		exec 7>&-
 		assert_equal "$code" $((128 + $(kill -l "$signal")))
 		run -0 cat "$TEMP/said"
-		assert_output --partial '1 items written, 0 lines refused; --from 2 resumes the load'
+		assert_output --partial '1 items written, 0 lines rejected; --from 2 resumes the load'
 	done
 }
 
@@ -377,7 +377,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 		'400 {"__type":"x#ValidationException","message":"this one"}' '200 {}'
 	run -10 ddb load t --parallel 1 --rejects "$TEMP/bad" <<<$'{"pk":"a","size":1}\n{"pk":"b","size":2}\n{"pk":"c","size":3}'
 	assert_line "ddb: t: standard input: line 2: this one"
-	assert_line "ddb: t: 2 items written, 1 lines refused"
+	assert_line "ddb: t: 2 items written, 1 lines rejected"
 	assert_equal "$(<"$TEMP/bad")" '{"pk":"b","size":2}'
 	assert_equal "$(count)" 5
 }
@@ -386,7 +386,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	answers "200 $TABLE" '400 {"__type":"x#AccessDeniedException","message":"no more"}'
 	run -5 ddb load t --rejects "$TEMP/bad" <<<$'{"pk":"a","size":1}\n{"pk":"b","size":2}'
 	assert_line --partial "AccessDeniedException: no more"
-	assert_line --partial "0 items written, 0 lines refused, stopped near line 2"
+	assert_line --partial "0 items written, 0 lines rejected, stopped near line 2"
 	assert_equal "$(wc -l <"$TEMP/bad")" 2
 	answers "200 $TABLE" '500 {"__type":"x#InternalServerError","message":"oh"}'
 	run -4 ddb load t --timeout 200ms <<<'{"pk":"a","size":1}'
@@ -472,8 +472,8 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	answers "200 {\"TableNames\":[\"one\",\"two\",\"$long\"]}" "$gone" "200 $TABLE" "$NO_TTL" "$gone" "200 $TABLE" "$NO_TTL" "$none"
 	cd "$TEMP"
 	run -0 ddb dump --all dir
-	assert_line "ddb: one: dropped meanwhile, and not in the dump"
-	assert_line "ddb: two: dropped meanwhile, and not in the dump"
+	assert_line "ddb: one: dropped meanwhile, so this table is not in the dump"
+	assert_line "ddb: two: dropped meanwhile, so this table is not in the dump"
 	# A table's name may be longer than that of a file.
 	assert_equal "$(ls -A dir)" "${long:0:200}~3.jsonl"
 	answers '200 {"TableNames":["one"]}' "200 $TABLE" '400 {"__type":"x#ValidationException","message":"no"}'
@@ -532,7 +532,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	answers "200 $TABLE" '200 {}'
 	run -10 ddb load t < <(head -c 40000000 /dev/zero | tr '\0' x; printf '\n{"pk":"a","size":1}\n')
 	assert_output --partial "line 1: more than 16 MB"
-	assert_output --partial "1 items written, 1 lines refused"
+	assert_output --partial "1 items written, 1 lines rejected"
 }
 
 @test "wire: a write whose answer was lost is not called refused, and does not count twice without a word" {

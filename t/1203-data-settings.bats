@@ -217,7 +217,7 @@ setup() {
 	done
 	echo '{"outputFormat":"DYNAMODB_JSON"}' >e/manifest-summary.json
 	run -2 ddb load "$T" e/data/
-	assert_output 'ddb: e: the export is incomplete: it has no data/empty.json.gz'
+	assert_output 'ddb: e: the export is incomplete: cannot find data/empty.json.gz'
 	assert_equal "$(ddb scan "$T" --count)" 0
 	gzip </dev/null >e/data/empty.json.gz
 	run -2 ddb load --all e

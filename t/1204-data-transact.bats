@@ -94,14 +94,14 @@ has() { # KEY N ITEM
 	good="{\"put\":\"$T\",\"item\":{\"pk\":\"good\",\"n\":1}}"
 	key='"key":{"pk":"a","n":1}'
 	refused 'no actions' ''
-	refused 'line 2: none of put, update, delete, check and get' "$good" "{$key}"
+	refused 'line 2: the action must be put, update, delete, check or get' "$good" "{$key}"
 	refused 'line 2: put needs an "item", and no "key"' "$good" "{\"put\":\"$T\",$key}"
 	refused 'line 1: this action needs a "key", and no "item"' "{\"delete\":\"$T\"}"
 	refused 'line 1: this action needs a "key", and no "item"' "{\"check\":\"$T\",\"item\":{\"pk\":\"a\"},\"if\":\"a = 1\"}"
 	refused 'line 1: update needs an "expression"' "{\"update\":\"$T\",$key}"
 	refused 'line 1: only update has an "expression"' "{\"delete\":\"$T\",$key,\"expression\":\"SET a = 1\"}"
 	refused 'line 1: check needs an "if"' "{\"check\":\"$T\",$key}"
-	refused 'line 1: get has no "if"' "{\"get\":\"$T\",$key,\"if\":\"a = 1\"}"
+	refused 'line 1: get does not take an "if"' "{\"get\":\"$T\",$key,\"if\":\"a = 1\"}"
 	refused 'line 1: only get has a "select"' "{\"delete\":\"$T\",$key,\"select\":\"a\"}"
 	refused 'line 2: a transaction reads or writes, not both' "$good" "{\"get\":\"$T\",$key}"
 	refused 'line 2: a transaction reads or writes, not both' "{\"get\":\"$T\",$key}" "$good"

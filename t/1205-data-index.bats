@@ -149,7 +149,7 @@ shows() { # LINES COMMAND...
 	ddb put "$T" '{"id":"b","year":1732}'
 	ddb put "$T" - <<<'{"id":"c","place":"x"} {"id":"d","at":1}'
 	run -0 ddb index "$T" add by-place=place/at
-	assert_output "ddb: $T: no item has all attributes of the index's key: it holds none yet"
+	assert_output "ddb: $T: no item has all attributes of the index's key, so the index starts empty"
 	ddb dump "$T" | ddb load "$T-2"
 	run -0 ddb scan "$T-2" --count
 	assert_output 4

@@ -127,7 +127,7 @@ is_seen() { # N
 @test "forms: items of one file that have the same key are counted" {
 	answers "200 $TABLE" '200 {}'
 	run -0 ddb load t <<<$'{"id":"1"}\n{"id":"2"}\n{"id":"1"}'
-	assert_output 'ddb: t: 1 items of standard input replaced others of it: they have the same keys'
+	assert_output 'ddb: t: 1 items of standard input overwrote other items from that input with the same keys'
 }
 
 @test "forms: an interrupted load says where to go on, and does" {
@@ -146,7 +146,7 @@ is_seen() { # N
 	exec 7>&-
 	wait_for grep -q from err
 	run -0 cat err
-	assert_output 'ddb: t: interrupted: 30 items written, 0 lines refused; --from 32 resumes the load'
+	assert_output 'ddb: t: interrupted: 30 items written, 0 lines rejected; --from 32 resumes the load'
 	answers "200 $TABLE" '200 {}'
 	{
 		echo id

@@ -62,7 +62,7 @@ described() { # TABLE
 		run -2 ddb dump "$T" $name
 		assert_file_not_exists $name
 	done
-	assert_output "ddb: x.bz2: only .gz compresses; write to standard output and pipe that into bzip2"
+	assert_output "ddb: x.bz2: only .gz compression is supported; write to standard output and pipe that into bzip2"
 }
 
 @test "dump: a file is replaced when the new one is whole, and keeps its permissions" {
@@ -86,7 +86,7 @@ described() { # TABLE
 	exec 7>file.new
 	flock 7
 	run -6 ddb dump "$T" file
-	assert_output "ddb: file.new: another process writes it"
+	assert_output "ddb: file.new: another process is writing to it"
 	exec 7>&-
 	ddb dump "$T" file
 	assert_file_not_exists file.new
@@ -127,7 +127,7 @@ described() { # TABLE
 	assert_output ''
 	assert [ -s "all/.$T.jsonl" ]
 	run -2 ddb dump --all all
-	assert_output --partial 'all: not empty, there is '
+	assert_output --partial 'all: not empty, it contains '
 	# Only these two: other tests have left tables, too.
 	mkdir some
 	cp "all/$T.jsonl" "all/.$T.jsonl" some
@@ -148,10 +148,10 @@ described() { # TABLE
 	assert_output --partial 'empty: no dumps'
 	touch half/a.jsonl half/b.jsonl.new
 	run -2 ddb load --all half
-	assert_output 'ddb: half: the dump was not finished: there is b.jsonl.new'
+	assert_output 'ddb: half: the dump was not finished: it contains b.jsonl.new'
 	echo '{"id":"a"}' >other/a.jsonl
 	run -2 ddb load --all other
-	assert_output "ddb: other/a.jsonl: no dump: it does not begin with a table's schema"
+	assert_output "ddb: other/a.jsonl: not a dump: it does not begin with a table's schema"
 	run -2 ddb load --all none
 	run -2 ddb load --all other --rejects x
 	run -2 ddb dump --all other --no-schema

@@ -29,7 +29,7 @@ ended_by() { # SIGNAL
 @test "tail: prints what changes, and goes on where it was" {
 	ddb create "$T" --key id
 	run -1 ddb tail "$T"
-	assert_output --partial "$T has no stream; --enable gives it one"
+	assert_output --partial "$T has no stream; use --enable to turn it on"
 	ddb put "$T" '{"id":"a","v":0}'
 	tail_begin --enable
 	ddb put "$T" '{"id":"a","v":1}'

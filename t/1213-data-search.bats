@@ -78,7 +78,7 @@ fill() {
 	run -2 ddb search "$T" 1,0,0
 	assert_output --partial 'with --index: "all", "shops"'
 	run -2 ddb search "$T" 1,0,0 -i shop
-	assert_output --partial 'has no vector index shop, but these: "all", "shops"'
+	assert_output --partial 'has no vector index shop; its vector indexes are: "all", "shops"'
 	run -2 ddb search "$T" 1,0,0 -i shops
 	assert_output --partial 'one value of shop: give it with --hash'
 	run -2 ddb search "$T" 1,0,0 -i all --hash 1
@@ -103,7 +103,7 @@ fill() {
 @test "index: a vector index takes its dimensions and types from the items, is listed, and can be dropped" {
 	fill
 	run -2 ddb index "$T" add near=w --vector
-	assert_output --partial 'no item has a list w yet: give its length with --dimensions'
+	assert_output --partial 'no item has a list w yet: to create an empty index, give the vector length with --dimensions'
 	run -2 ddb index "$T" add near=v --hash shop
 	assert_output --partial 'apply only to add with --vector'
 	run -2 ddb index "$T" add near --vector
@@ -120,7 +120,7 @@ fill() {
 	run -2 ddb index "$T" add near=v --vector
 	assert_output --partial 'v has 1 to 3 elements'
 	run -0 ddb index "$T" add near=v=keys --vector --dimensions 3 --hash shop --filter kind,more:B
-	assert_output --partial 'in some items v is no list of 3 numbers'
+	assert_output --partial 'in some items v is not a list of 3 numbers'
 	run -0 ddb desc "$T"
 	assert_line 'index    near: v (3, COSINE), hash shop (N), filter kind (S), filter more (B); vector, keys; ACTIVE'
 	run -0 ddb index "$T"

@@ -80,7 +80,7 @@ service() { # DIRECTORY
 	local_start -inMemory --seed seed
 	assert_equal "$(ddb tables | xargs)" orders-eu-west-1
 	run -0 ddb reset --seed seed
-	assert_line --partial 'shared.yml: it is read only as far as another file'
+	assert_line --partial 'shared.yml: only the parts of it that another file'
 }
 
 # bats test_tags=long
@@ -261,7 +261,7 @@ service() { # DIRECTORY
 	run -2 ddb create one t.yaml --like Todo
 	sed -i '/Own:/d; /B:/d' t.yaml
 	run -2 ddb create t.yaml
-	assert_line 'ddb: t.yaml: none of its tables can be made'
+	assert_line 'ddb: t.yaml: none of its tables can be created'
 }
 
 # bats test_tags=long
@@ -310,8 +310,8 @@ service() { # DIRECTORY
 	assert_line --partial 'give it with --parameter env:NOT_SET=VALUE'
 	assert_line --partial 'seed/missing.json of Orders is left out'
 	assert_line --partial 'its items for nowhere are left out'
-	assert_line --partial 'bad.json: the seed goes on without the items that were refused'
-	assert_line --partial 'notes.txt: the seed goes on without'
+	assert_line --partial 'bad.json: the seed continues without the rejected items'
+	assert_line --partial 'notes.txt: the seed continues without'
 	assert_equal "$(ids orders) / $(ids parts) / $(ids top)" '1 2 4 / p / t'
 	assert_equal "$(ddb get orders 1)" '{"from":"own","id":"1"}'
 	ddb reset --drop --seed seed

@@ -71,7 +71,7 @@ left() { # IDS
 	run -2 piped 'a b,1\n' del
 	assert_output --partial '1 value, but the key is id (S), n (N)'
 	run -2 piped 'id\tother\na b\t1\n' del
-	assert_output --partial 'names the whole key'
+	assert_output --partial 'name all key attributes'
 	run -2 piped 'a b\t1.2E+18\n' del
 	assert_output --partial 'may have been rounded'
 	printf 'id,n\r\na b,1' | iconv -t UTF-16 >saved
@@ -132,10 +132,10 @@ left() { # IDS
 		{"id":"1|line 1: byte
 		{"id":"9","parent":\n{"id":"1"}\n|line 1: byte
 		{"children":[{"id":"1"}]}\n|the key id (S) is missing
-		{"id":1}\n|has another type
+		{"id":1}\n|has the wrong type
 		{"id":""}\n{"id":"1"}\n|is empty
-		n, id\n9, 1\n|the blanks around the key
-		"1"\n|--format csv takes it off
+		n, id\n9, 1\n|the spaces around the key
+		"1"\n|--format csv to remove it
 		a\\tb\n1\n|may begin an escape
 		null\n1\n|what jq prints
 		name,n\n1\n|several columns

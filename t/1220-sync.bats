@@ -62,10 +62,10 @@ load bash/sync_within
 
 @test "sync: the checks refuse, and change nothing" {
 	run -1 begin
-	assert_output --partial "that was the source: $FROM at http://127.0.0.1:"
+	assert_output --partial "that error came from the source: $FROM at http://127.0.0.1:"
 	source_table
 	run -1 begin
-	assert_output --partial "--enable gives it one"
+	assert_output --partial "use --enable to turn it on"
 	run -1 ddb sync "${SIDES[@]}" "$FROM" --state state --enable --overwrite
 	assert_output --partial "are the same table"
 	run -0 begin --enable --check
@@ -181,7 +181,7 @@ load bash/sync_within
 	run -8 again --status
 	run -8 again --cut-over
 	run -1 again --repair --once
-	assert_output --partial "--enable gives it one"
+	assert_output --partial "use --enable to turn it on"
 	set_stream "$FROM" KEYS_ONLY
 	run -8 again --once
 	again --repair --once
@@ -204,13 +204,13 @@ load bash/sync_within
 	ddb put "$FROM" '{"id":"odd","n":"text"}'
 	ddb index "$FROM" add by-n=n:N
 	run -10 begin --enable --once
-	assert_output --partial 'the target refuses the item {"id":"odd"}'
+	assert_output --partial 'the target rejects the item {"id":"odd"}'
 	run -10 again --cut-over --disable-stream
 	described "$FROM" .StreamSpecification.StreamEnabled
 	status_is '.phase == "follow" and .refused == 1'
 	ddb index "$TO" drop by-n
 	run -0 again --cut-over --disable-stream
-	assert_output --partial "the target lacks the index by-n"
+	assert_output --partial "the target is missing the index by-n"
 	refute_output --partial assumed
 	described "$FROM" '.StreamSpecification.StreamEnabled | not'
 	assert_same_items

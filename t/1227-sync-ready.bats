@@ -47,7 +47,7 @@ assert_background_ends() { # STATUS
 	status_is '(.ready | not) and .pause_s == null and (.not_ready | test("not complete"))'
 	in_background
 	wait_for grep -q "in the phase" background.log
-	grep -q "the limit of 1 read units a second still holds" background.log
+	grep -q "the limit of 1 read units per second still applies" background.log
 	kill "$BACKGROUND"
 	assert_background_ends 143
 	jq -e '.Source.ReadUnits == 1 and .Parallel == 2 and .Readers == 3' state
@@ -186,7 +186,7 @@ assert_background_ends() { # STATUS
 	run -7 ddb sync --state new --once
 	allow_all_but TagResource
 	run -7 as "mover-$FROM" ddb sync "${SIDES[@]}" "$FROM=$TO" --state third --overwrite --once
-	assert_output --partial "the other sync would go on"
+	assert_output --partial "the other sync would keep running"
 }
 
 # bats test_tags=long

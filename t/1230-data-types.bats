@@ -125,7 +125,7 @@ stored() { # KEY ATTRIBUTES: the item without its key, typed
 		{"id":{"S":"e"},"b":{"B":{"1":1,"0":2}}}
 		{"id":{"s":"e"},"n":{"n":"1","s":"x"}}
 	J
-	assert_output --partial '0 items written, 4 lines refused'
+	assert_output --partial '0 items written, 4 lines rejected'
 	run -2 ddb load "$T" <<<$'id\003{"s":"a"}\002n\003{"n":"1"}'
 	assert_output --partial 'older form of EMR'
 }
@@ -146,7 +146,7 @@ stored() { # KEY ATTRIBUTES: the item without its key, typed
 	mkdir -p "$DDB_HOME/buckets/files" seed
 	printf 'id,price,name\n1,12.5,x\n' | tee "seed/$T.csv" >"$DDB_HOME/buckets/files/a.csv"
 	run -0 ddb import "$T-2" s3://files/a.csv --key id
-	assert_output --partial 'as strings, also: price (N);'
+	assert_output --partial 'as strings, including: price (N);'
 	run -0 ddb import "$T-3" "seed/$T.csv" --key id
 	assert_output --partial 'as strings: price (N);'
 	ddb dump "$T" seed/schema.jsonl

@@ -108,7 +108,7 @@ says() {
 	assert_output --partial 'no key lies in this range'
 	run -9 ddb bench --table heated --audit "$audit/below"
 	run -9 ddb bench --table heated --audit /dev/full --workload w --rate 100 --warmup 0 --duration 50ms
-	assert_output --partial 'the file lacks some keys'
+	assert_output --partial 'some keys are missing from the file'
 }
 
 @test "bench: a table with a sort key is refused" {

@@ -198,7 +198,7 @@ has_children() { # NUMBER
 	wait_for has_seen 8
 	api_has session .version
 	unserve
-	grep -q 'were not answered' "$BATS_TEST_TMPDIR/web.log"
+	grep -q 'got no response' "$BATS_TEST_TMPDIR/web.log"
 }
 
 @test "web: without --port it takes 8800 or a free one, and --open-to-network listens at every address" {

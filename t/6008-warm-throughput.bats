@@ -76,7 +76,7 @@ catches_signals() { # PID
 	find "/proc/$1/fd" -lname '*signalfd*' | grep -q .
 }
 
-@test "warm: a signal ends the waiting, and the command says that the splitting goes on" {
+@test "warm: a signal ends the waiting, and the command says that the partitions are still being split" {
 	local pid rc=0
 	cluster_start
 	ddb create tab --key id
@@ -86,7 +86,7 @@ catches_signals() { # PID
 	kill -TERM "$pid"
 	wait "$pid" || rc=$?
 	assert_equal "$rc" 143
-	grep 'the splitting goes on' "$TEMP/err"
+	grep 'the partitions are still being split' "$TEMP/err"
 	assert_equal "$(warm_status tab)" "ACTIVE UPDATING"
 }
 

@@ -56,7 +56,7 @@ class_of() { # TABLE
 	run -1 ddb backup missing
 	assert_output --partial missing
 	run -2 ddb backup
-	assert_output --partial 'a table is missing'
+	assert_output --partial 'no table given'
 	run -2 ddb backup --delete missing
 	assert_output --partial 'needs the ARN of a backup'
 }
@@ -211,5 +211,5 @@ class_of() { # TABLE
 	run ! ddb put misfits-again '{"id":"new","q":1}'
 	assert_output --partial 'Type mismatch for Index Key q'
 	run ! sh -c 'ddb dump misfits | ddb load misfits-loaded'
-	assert_output --partial 'load again, and add the index then'
+	assert_output --partial 'load again, and then add the index'
 }

@@ -61,7 +61,7 @@ has_count() { # COUNT TABLE [OPTION...]
 	run -0 --separate-stderr sh -ec "$(page_examples ddb-bulk.1 DESCRIPTION | sed -n 's/^[$>] //p')"
 	assert_shown "$(page_examples ddb-bulk.1 DESCRIPTION | tail -n 1)" "$output"
 	assert_equal "$(jq -c '[.s3Key, .line, .Item.id.S, .ExistingItem.count.N]' <<<"$output")" '["new.ion",2,"nut","7"]'
-	assert_regex "$stderr" 'records processed: 2, of which refused: 0'
+	assert_regex "$stderr" 'records processed: 2, of which rejected: 0'
 	assert_file_exists "$DDB_HOME/buckets/${stderr##*report: s3://}"
 	assert_equal "$(ddb scan stock | sort | xargs)" '{count:7,id:nut} {id:bolt}'
 }
@@ -126,7 +126,7 @@ has_count() { # COUNT TABLE [OPTION...]
 		{Item:{id:"3"},Item:{id:"4"}}
 	END
 	run -10 ddb bulk things s3://files/a.ion
-	assert_output --partial 'records processed: 3, of which refused: 1'
+	assert_output --partial 'records processed: 3, of which rejected: 1'
 	assert_equal "$(ddb scan things | jq -sc 'sort_by(.id) | map(.n)[:3]')" '[5,2,3]'
 	records 5000 | gzip | head -c 9000 >"$IN/cut.gz"
 	run -10 --separate-stderr ddb bulk things s3://files/cut.gz --json
@@ -176,7 +176,7 @@ refuses() { # JQ-FILTER TYPE PART-OF-MESSAGE
 	assert_output --partial 'a prefix has no wildcards'
 	echo '{"id":"plain"}' >"$IN/plain"
 	run -10 ddb bulk things s3://files/plain
-	assert_output --partial 'all were refused.  They were read as DynamoDB JSON'
+	assert_output --partial 'all records were rejected.  They were read as DynamoDB JSON'
 }
 
 fails_with() { # CODE URL [OPTION...]

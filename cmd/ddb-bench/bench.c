@@ -159,7 +159,7 @@ static int run_job(const struct job *j)
 	if (code != 0)
 		return code;
 	if (strncmp(client_endpoint(client), "http://", 7) != 0) {
-		log_err("%s: bench speaks plain HTTP only; measure through a proxy that ends TLS, such as stunnel",
+		log_err("%s: bench speaks plain HTTP only; for HTTPS, use a TLS proxy, such as stunnel",
 		        client_endpoint(client));
 		code = DDB_EXIT_USAGE;
 	} else {
@@ -188,7 +188,8 @@ static int run_audited(struct job *j)
 	failed = ferror(j->audit);
 	if (fclose(j->audit) == 0 && !failed)
 		return code;
-	log_err("--audit %s: a write failed, so the file lacks some keys; check the space on its disk", j->audit_path);
+	log_err("--audit %s: a write failed, so some keys are missing from the file; check the space on its disk",
+	        j->audit_path);
 	return DDB_EXIT_IO;
 }
 

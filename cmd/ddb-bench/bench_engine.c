@@ -114,7 +114,7 @@ static void count_failure(struct engine *e, struct conn *c, const char *type)
 		assert(e->again_n < BENCH_ENGINE_AGAIN_MAX);
 		e->again[e->again_n++] = c->work;
 		if (e->now_us - e->good_us > e->o->timeout_us && !e->broken) {
-			log_err("loading: nothing has worked for %u s: %s", (unsigned)(e->o->timeout_us / 1000000),
+			log_err("loading: no write has succeeded for %u s: %s", (unsigned)(e->o->timeout_us / 1000000),
 			        type);
 			e->broken = true;
 		}

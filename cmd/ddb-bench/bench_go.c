@@ -53,7 +53,7 @@ static void show_progress(void *arg, const struct bench_stats *s)
 	if (p->wanted > 0)
 		meter_line_show(&p->line, items < p->wanted ? items : p->wanted, p->wanted, "%s: ", p->what);
 	else
-		log_progress("%s: %.0f s, %llu answers, %llu errors", p->what, seconds,
+		log_progress("%s: %.0f s, %llu responses, %llu errors", p->what, seconds,
 		             (unsigned long long)s->answered_in_time, (unsigned long long)s->errors);
 }
 
@@ -164,7 +164,7 @@ static int find_sustainable(const struct bench_opts *o, const struct bench_targe
 		return code;
 	rate = (uint64_t)bench_engine_throughput(s);
 	if (rate < BENCH_SWEEP_RATE_MIN) {
-		log_err("%s: %llu requests a second succeed, but a sweep needs %d; try a longer --duration, or more "
+		log_err("%s: %llu requests per second succeed, but a sweep needs %d; try a longer --duration, or more "
 		        "--connections",
 		        t->endpoint, (unsigned long long)rate, BENCH_SWEEP_RATE_MIN);
 		return DDB_EXIT_UNAVAILABLE;

@@ -118,7 +118,7 @@ int bench_table_ready(struct client *c, const char *table, unsigned indexes, uin
 		if (code != 0 || active)
 			break;
 		if (!wait_more(&poll)) {
-			log_err("%s: the table does not become active", table);
+			log_err("%s: timed out waiting for the table to become active", table);
 			code = DDB_EXIT_UNAVAILABLE;
 			break;
 		}

@@ -78,12 +78,14 @@ static int compare(struct sync *s, bool known)
 	int code;
 
 	if (known && s->state.phase == SYNC_COPY) {
-		log_err("%s: the copy is not complete, so the tables differ; compare them after it", s->o.state);
+		log_err("%s: the copy is not complete, so the tables differ; compare them when the copy has finished",
+		        s->o.state);
 		return DDB_EXIT_INCOMPLETE;
 	}
 	s->beside_sync = known && sync_files_are_locked(s->o.state);
 	if (known && !s->beside_sync)
-		log_warn("no ddb sync runs with %s, so the changes since it stopped count as differences", s->o.state);
+		log_warn("no ddb sync runs with %s, so changes since it stopped are reported as differences",
+		         s->o.state);
 	code = connect_and_check(s, true);
 	if (code == 0)
 		code = sync_turns_compare(s);
@@ -102,13 +104,13 @@ static int check_phase(const struct sync *s)
 		return DDB_EXIT_FENCED;
 	}
 	if (s->state.phase == SYNC_CUT_OVER && !s->o.cut_over && !s->o.back) {
-		log_err("%s: a cut-over has ended this direction, and the target is in use; --back follows the other "
-		        "way",
+		log_err("%s: a cut-over has ended this direction, and the target is in use; use --back to replicate in "
+		        "the opposite direction",
 		        file);
 		return DDB_EXIT_FENCED;
 	}
 	if (s->o.back && s->state.cut_overs == 0) {
-		log_err("%s: --back follows a cut-over, and there has been none", file);
+		log_err("%s: --back works only after a cut-over, and there has been none", file);
 		return DDB_EXIT_USAGE;
 	}
 	return 0;
@@ -145,7 +147,8 @@ static int cut_over(struct sync *s)
 		return code;
 	tell_target(s, "the cut-over is complete");
 	log_info("start the new triggers, and then the writers; --strays shows any that were left behind");
-	log_info("for a way back, stop the old triggers, and run `ddb sync --state %s --back` within 24 hours",
+	log_info("to be able to switch back, stop the old triggers, and run `ddb sync --state %s --back` within 24 "
+	         "hours",
 	         s->o.state);
 	return 0;
 }
@@ -223,7 +226,7 @@ static int turn_round(struct sync *s)
 	if (s->o.repair)
 		sync_state_begin(&s->state, SYNC_VERIFY);
 	else if (code == DDB_EXIT_WINDOW)
-		log_warn("so a return will verify everything");
+		log_warn("so switching back will verify everything");
 	s->state.journal.incomplete = code != 0 || s->o.repair;
 	return sync_files_save(&s->files, &s->state);
 }

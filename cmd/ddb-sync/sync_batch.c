@@ -287,11 +287,11 @@ static void note_refusal(struct sync *s, const struct sync_item *item)
 	sync_files_add_key(&s->files, &s->state, item);
 	if (++s->refusals <= REFUSALS_SHOWN) {
 		sync_item_put_key(&key, item);
-		log_warn("%s: the target refuses the item %.*s: %s", item->table->name[SYNC_TARGET], BYTES_ARG(key),
+		log_warn("%s: the target rejects the item %.*s: %s", item->table->name[SYNC_TARGET], BYTES_ARG(key),
 		         item->refusal);
 	}
 	if (s->refusals == REFUSALS_SHOWN)
-		log_warn("further refused items are only counted; see --status");
+		log_warn("further rejected items are counted, but not shown; see --status");
 	buf_fini(&key);
 }
 

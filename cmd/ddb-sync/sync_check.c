@@ -80,7 +80,7 @@ static int check_circle(const struct sync *s, const struct sync_table *t)
 	if (strcmp(t->name[SYNC_SOURCE], t->name[SYNC_TARGET]) != 0 || !lists_replica(s, t, SYNC_SOURCE) ||
 	    !lists_replica(s, t, SYNC_TARGET))
 		return 0;
-	log_err("%s: source and target seem to be replicas of one global table, so changes would circle",
+	log_err("%s: source and target seem to be replicas of one global table, so changes would be copied in a loop",
 	        t->name[SYNC_SOURCE]);
 	return DDB_EXIT_NEGATIVE;
 }
@@ -102,7 +102,7 @@ static int check_stream(const struct sync *s, const struct sync_table *t)
 {
 	if (s->o.enable || sync_tables_has_stream(&t->schema[SYNC_SOURCE]))
 		return 0;
-	log_err("%s: the source has no stream, so its changes cannot be followed; --enable gives it one",
+	log_err("%s: the source has no stream, so its changes cannot be followed; use --enable to turn it on",
 	        t->name[SYNC_SOURCE]);
 	return DDB_EXIT_NEGATIVE;
 }
@@ -134,13 +134,13 @@ static int check_items(struct sync *s, const struct sync_table *t)
 	put_size(&sizes, s, t, SYNC_SOURCE, &source);
 	code = DDB_EXIT_NEGATIVE;
 	if (!source.more && target.items / 2 >= source.items) {
-		log_err("the two may be swapped: %.*s; swap them, or else drop the target", BYTES_ARG(sizes));
+		log_err("source and target may be swapped: %.*s; swap them, or else drop the target", BYTES_ARG(sizes));
 	} else if (!s->o.overwrite) {
 		log_err("the target has items: %.*s; resume with the state file of the sync that wrote them, or give "
 		        "--overwrite",
 		        BYTES_ARG(sizes));
 	} else {
-		log_warn("the target's items that the source lacks will be deleted: %.*s", BYTES_ARG(sizes));
+		log_warn("the target's items that are not in the source will be deleted: %.*s", BYTES_ARG(sizes));
 		code = 0;
 	}
 	buf_fini(&sizes);
@@ -171,12 +171,14 @@ static int check_clock(const struct sync *s, enum sync_side side)
 	const char *way = ahead_s > 0 ? "behind" : "ahead of";
 
 	if (llabs(ahead_s) > SYNC_CLOCKS_MS / 1000 / 2 && !s->read_only) {
-		log_err("the clock of this machine is %lld s %s that of the %s, so changes could be missed; set it",
+		log_err("the clock of this machine is %lld s %s that of the %s, so changes could be missed; correct "
+		        "the clock",
 		        llabs(ahead_s), way, sync_side_names[side]);
 		return DDB_EXIT_NEGATIVE;
 	}
 	if (llabs(ahead_s) > CLOCK_WARN_S && side == SYNC_SOURCE)
-		log_warn("the clock of this machine is %lld s %s that of the source, so the lag is wrong by as much",
+		log_warn("the clock of this machine is %lld s %s that of the source, so the reported lag is off by "
+		         "that much",
 		         llabs(ahead_s), way);
 	return 0;
 }
@@ -211,9 +213,9 @@ static void check_indexes(const struct sync_table *t)
 		if (schema_find(&t->schema[SYNC_TARGET], name, &index, &global))
 			put_index(&target, &t->schema[SYNC_TARGET], index, global);
 		if (target.n == 0)
-			log_warn("%s: the target lacks the index %s (%.*s); if the application needs it, %s",
+			log_warn("%s: the target is missing the index %s (%.*s); if the application needs it, %s",
 			         t->name[SYNC_TARGET], name, BYTES_ARG(source),
-			         global ? "add it" : "create the target anew: a local index cannot be added");
+			         global ? "add it" : "recreate the target: a local index cannot be added");
 		else if (!bytes_eq(buf_view(&source), buf_view(&target)))
 			log_warn("%s: the index %s differs: at the source %.*s; at the target %.*s",
 			         t->name[SYNC_TARGET], name, BYTES_ARG(source), BYTES_ARG(target));
@@ -349,7 +351,7 @@ static int check_identity(const struct sync *s, const struct sync_table *t, enum
 		        t->name[side], sync_side_names[side], s->o.state, sync_side_names[!side]);
 	else if (code != 0)
 		log_err("the %s %s at %s is not the table of %s: its TableId is %s, not %s; name the right server, or "
-		        "begin anew with another state file",
+		        "start again with another state file",
 		        sync_side_names[side], t->name[side], client_endpoint(s->control[side].client), s->o.state, id,
 		        t->id[side]);
 	free(id);

@@ -22,13 +22,13 @@ int sync_cut_over_check_refused(const struct sync *s)
 
 	SYNC_FOREACH_TABLE(s, t) {
 		if (t->refused > 0) {
-			log_err("%s: the target has refused %" PRIu64 " write%s, so it lacks items",
+			log_err("%s: the target has rejected %" PRIu64 " write%s, so items are missing there",
 			        t->name[SYNC_TARGET], t->refused, t->refused == 1 ? "" : "s");
 			code = DDB_EXIT_LINES;
 		}
 	}
 	if (code != 0)
-		log_err("mend those items at the source, or drop the target's index that they do not fit and add it "
+		log_err("fix those items at the source, or drop the target's index that they do not fit and add it "
 		        "after the cut-over; then run `ddb sync --state %s --repair`",
 		        s->o.state);
 	return code;
@@ -69,7 +69,7 @@ static int await_obstacles(struct sync *s)
 	code = sync_turns_while(s, waits_for_obstacle);
 	if (code != 0 || (t = sync_target_with_obstacle(s)) == NULL)
 		return code;
-	log_err("%s: --timeout is over: %s", t->name[SYNC_TARGET], t->obstacle);
+	log_err("%s: --timeout has expired: %s", t->name[SYNC_TARGET], t->obstacle);
 	return DDB_EXIT_INCOMPLETE;
 }
 
@@ -153,7 +153,7 @@ static int look_once_more(struct sync *s)
 	code = sync_turns_while(s, looks_once_more);
 	if (code != 0 || !has_unread_shards(s))
 		return code;
-	log_err("--timeout is over before each shard of the source was read a last time; raise it, or --readers");
+	log_err("timed out before the final read of all the source's shards; raise --timeout or --readers");
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -246,8 +246,8 @@ static int prepare(struct sync *s)
 		log_err("nothing was cut over%s",
 		        code != DDB_EXIT_FENCED ? "; the source is still the one to use" : " by this command");
 	else if (!full && !s->state.disabling)
-		log_warn("the end of the changes is assumed, because empty pages prove nothing; --disable-stream or "
-		         "--verify would have made it certain");
+		log_warn("the end of the changes is assumed, because empty responses from a stream do not prove it; "
+		         "--disable-stream or --verify would have made it certain");
 	return code;
 }
 
@@ -291,8 +291,8 @@ int sync_cut_over_check_strays(struct sync *s)
 		log_warn("the old tables' streams cannot show all writes since the cut-over");
 	if (s->writes == 0 || (code != 0 && code != DDB_EXIT_WINDOW))
 		return code;
-	log_err("somebody has written to the old tables since the cut-over, and the new ones lack that; stop this "
-	        "writer, and bring over what matters%s",
+	log_err("somebody has written to the old tables since the cut-over, and those writes are not in the new ones; "
+	        "stop this writer, and copy the writes that you need%s",
 	        s->o.back && !s->o.repair ? "; then --back --repair discards these writes" : "");
 	return DDB_EXIT_NEGATIVE;
 }

@@ -27,13 +27,13 @@ static void check_modes(const struct opt_usage *u, const struct sync_opts *o)
 		opt_fail(u, "give only one of --check, --status, --verify, --cut-over, --back and --strays; "
 		            "--cut-over may have --verify and --check");
 	if (o->state == NULL && (!o->check || o->cut_over) && !compares)
-		opt_fail(u, "--state FILE is needed, to resume from");
+		opt_fail(u, "--state FILE is needed: sync saves its progress there");
 	if (o->state != NULL && (o->state[0] == '\0' || strcmp(o->state, "-") == 0))
 		opt_fail(u, "--state needs the name of a file");
 	if (o->disable_stream && !o->cut_over)
 		opt_fail(u, "--disable-stream needs --cut-over");
 	if (o->repair && reads)
-		opt_fail(u, "that option changes nothing; --repair alone verifies and repairs");
+		opt_fail(u, "--repair cannot be combined with a read-only option; alone, it verifies and repairs");
 }
 
 /* A later run may have another working directory. */
@@ -161,7 +161,7 @@ static void apply_limits(struct sync *s)
 	uint64_t *read_units = &l->read_units[s->o.back && s->state.phase == SYNC_CUT_OVER ? SYNC_TARGET : SYNC_SOURCE];
 
 	if (s->o.read_units == NOT_GIVEN && *read_units > 0 && !s->o.status)
-		log_info("the limit of %" PRIu64 " read units a second still holds; --read-units 0 lifts it",
+		log_info("the limit of %" PRIu64 " read units per second still applies; --read-units 0 removes it",
 		         *read_units);
 	s->o.read_units = *read_units = s->o.read_units != NOT_GIVEN ? s->o.read_units : *read_units;
 	s->o.parallel = l->parallel = s->o.parallel > 0 ? s->o.parallel : l->parallel > 0 ? l->parallel : PARALLEL;

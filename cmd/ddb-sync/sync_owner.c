@@ -21,9 +21,9 @@
 #define FENCED                                                                                                      \
 	"the target has taken over from this source in a cut-over, so it may be in use, and a sync would undo its " \
 	"changes; if that was only a rehearsal, remove its tag " SYNC_TAGS_TOOK_OVER
-#define CLAIMED                                                                                                      \
-	"another ddb sync has claimed the target, so it may be in use soon; go on with the state file of that one, " \
-	"or give --overwrite to take the target back"
+#define CLAIMED                                                                                                    \
+	"another ddb sync has claimed the target, so it may be in use soon; continue with the state file of that " \
+	"sync, or give --overwrite to take the target back"
 
 struct claim {            /* zeroed: there is none */
 	uint64_t state;   /* the number of the first claim of this state */
@@ -99,8 +99,8 @@ static int read_claims(struct sync *s, struct claim *latest)
 		if (code != 0)
 			return code;
 		if (c.state > s->state.owner && s->state.cut_overs == 0)
-			log_warn("%s: this sync takes the target from one with another state file, which ends if it "
-			         "still runs",
+			log_warn("%s: this sync takes the target from one with another state file, which will stop if "
+			         "it is still running",
 			         t->name[SYNC_TARGET]);
 		latest->state = MAX(latest->state, c.state);
 		latest->process = MAX(latest->process, c.process);
@@ -129,7 +129,7 @@ int sync_owner_claim(struct sync *s)
 			                     "the target is not tagged with its owner, so make sure that no other sync "
 			                     "writes to it");
 		if (code == 0 && takes_over && s->control[SYNC_TARGET].answer.status != 200) {
-			log_err("%s: the other sync would go on; allow TagResource, or stop it and remove the "
+			log_err("%s: the other sync would keep running; allow TagResource, or stop it and remove the "
 			        "tag " OWNER_TAG,
 			        t->name[SYNC_TARGET]);
 			code = DDB_EXIT_FENCED;

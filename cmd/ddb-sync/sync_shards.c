@@ -257,7 +257,7 @@ static bool list_job(struct sync_worker *w, size_t i, void *jobs)
 void sync_shards_say_ended(const struct sync *s, const struct sync_table *t)
 {
 	log_err("the stream of %s was disabled%s", t->name[SYNC_SOURCE],
-	        s->state.disabling ? " by a cut-over, which --cut-over finishes" : " or replaced");
+	        s->state.disabling ? " by a cut-over; run --cut-over to finish it" : " or replaced");
 }
 
 static int merge(struct sync *s, const struct shard_job *job)

@@ -257,7 +257,7 @@ int sync_show_status(const struct sync *s)
 	free(f.hindrance);
 	if (code != 0 || !s->state.gap)
 		return code;
-	log_err("the stream has lost changes that the target lacks; `ddb sync --state %s --repair` mends that",
+	log_err("the stream has lost changes that never reached the target; run `ddb sync --state %s --repair`",
 	        s->o.state);
 	return DDB_EXIT_WINDOW;
 }

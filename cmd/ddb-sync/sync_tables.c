@@ -31,8 +31,8 @@ static int blame(const struct sync *s, enum sync_side side, int code)
 		log_err("so the %s cannot be used; see its options, --%s-*", sync_side_names[side],
 		        side == SYNC_SOURCE ? "from" : "to");
 	else if (code != 0)
-		log_err("that was the %s: %s at %s, in %s", sync_side_names[side], d->table, client_endpoint(d->client),
-		        client_region(d->client));
+		log_err("that error came from the %s: %s at %s, in %s", sync_side_names[side], d->table,
+		        client_endpoint(d->client), client_region(d->client));
 	return code;
 }
 
@@ -327,10 +327,11 @@ static bool check_table_id(struct sync_worker *w, size_t i, void *tables)
 	schema_fini(&schema);
 	same = strcmp(id, t->id[side]) == 0;
 	free(id);
-	return same || sync_worker_fail(w, DDB_EXIT_NEGATIVE,
-	                                "the %s %s was replaced by another table of that name; begin anew, with "
-	                                "another state file",
-	                                sync_side_names[side], t->name[side]);
+	return same ||
+	       sync_worker_fail(
+		       w, DDB_EXIT_NEGATIVE,
+		       "the %s %s was replaced by another table of that name; start again with another state file",
+		       sync_side_names[side], t->name[side]);
 }
 
 int sync_tables_check_ids(struct sync *s)

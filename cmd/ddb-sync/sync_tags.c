@@ -106,8 +106,8 @@ int sync_tags_check_sides(struct sync *s, const struct sync_table *t)
 	struct json_list tags = json_list_of(buf_view(&text));
 
 	if (is_copy_of(tags, target) && sync_tags_took_over_ms(tags, target) == 0) {
-		log_err("%s: the two may be swapped: the source is a copy of the target %s, and there has been no "
-		        "cut-over; swap them, or else remove the source's tag " COPY_TAG,
+		log_err("%s: source and target may be swapped: the source is a copy of the target %s, and there has "
+		        "been no cut-over; swap them, or else remove the source's tag " COPY_TAG,
 		        t->name[SYNC_SOURCE], t->name[SYNC_TARGET]);
 		code = DDB_EXIT_NEGATIVE;
 	}

@@ -91,8 +91,8 @@ int sync_target_watch(struct sync *s)
 	if (code == DDB_EXIT_UNAVAILABLE || code == DDB_EXIT_IO)
 		return code;
 	if (code != 0) {
-		log_warn("so the writes of others to the target go unseen, and a cut-over will verify everything; mend "
-		         "that, and run --repair");
+		log_warn("so other clients' writes to the target go unseen, and a cut-over will verify everything; fix "
+		         "the error above, and run --repair");
 		s->state.journal.incomplete = true;
 	}
 	return sync_files_save(&s->files, &s->state);
@@ -160,10 +160,10 @@ static int give_ttl(struct sync *s, struct sync_table *t)
 	else if (code == 0 && (code = sync_tables_describe(s, t, SYNC_TARGET, false)) == 0 && lacks_ttl(t))
 		code = DDB_EXIT_UNAVAILABLE;
 	if (code == 0)
-		log_info("%s: the target's time to live is on, by %s", t->name[SYNC_TARGET],
+		log_info("%s: the target's time to live is on, with the attribute %s", t->name[SYNC_TARGET],
 		         t->schema[SYNC_SOURCE].ttl);
 	else
-		log_err("%s: the target's time to live is still off; DynamoDB allows one change of it an hour",
+		log_err("%s: the target's time to live is still off; DynamoDB allows only one change per hour",
 		        t->name[SYNC_TARGET]);
 	return code;
 }

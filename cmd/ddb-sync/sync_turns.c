@@ -135,14 +135,14 @@ static int mend_gap(struct sync *s)
 		return 0;
 	}
 	if (!s->may_repair) {
-		log_err("so the target lacks changes; `ddb sync --state %s --repair%s` takes a new position in the "
-		        "stream, and makes the tables equal again",
+		log_err("so the target is missing changes; `ddb sync --state %s --repair%s` takes a new position in "
+		        "the stream, and makes the tables equal again",
 		        s->o.state, lacks_stream(s) ? " --enable" : "");
 		sync_files_note_end(&s->files, DDB_EXIT_WINDOW);
 		return DDB_EXIT_WINDOW;
 	}
 	s->may_repair = false;
-	log_warn("so a new position is taken");
+	log_warn("so the sync continues from a new position in the stream");
 	signals_close(&s->stop); /* nothing polls for signals meanwhile */
 	code = sync_check_mend(s);
 	if (code != 0)
@@ -169,7 +169,7 @@ bool sync_turns_can_resume(const struct sync *s)
 		return false;
 	}
 	if (applied_ms < now - SOURCE_KEPT_MS) {
-		log_err("the sync has been off for %" PRIu64 " hours, and a stream keeps a change for 24",
+		log_err("the sync has been off for %" PRIu64 " hours, and a stream keeps changes for only 24 hours",
 		        (now - applied_ms) / 3600000);
 		return false;
 	}
@@ -240,7 +240,7 @@ static int check_goal(const struct sync *s)
 {
 	if (s->goal_ms == 0 || is_endless(s) || clock_ms() < s->busy_ms + GOAL_MS + s->o.timeout_ms)
 		return 0;
-	log_err("the streams give no changes, but do not show their end either; try again");
+	log_err("the streams return no changes, but their end has not been reached; try again");
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -367,7 +367,8 @@ static int passed_elsewhere(struct sync *s, uint64_t *ms)
 
 	*ms = theirs.tables_n > 0 && theirs.phase < SYNC_ENDED ? sync_state_applied_ms(&theirs) : sync_wall_ms();
 	if (*ms < sync_wall_ms() - s->o.timeout_ms && sync_scan_due(s) == SHARDS_NEVER) {
-		log_warn("the sync of %s lags by more than --timeout, so these keys may only be late", s->o.state);
+		log_warn("the sync of %s lags by more than --timeout, so these differences may just be lag",
+		         s->o.state);
 		code = sync_verify_give_up(s);
 	}
 	*ms = *ms > s->o.settle_ms ? *ms - s->o.settle_ms : 0;

@@ -45,7 +45,7 @@ struct web {
 static void give_up(uv_timer_t *timer)
 {
 	(void)timer;
-	log_warn("some requests were not answered; writes among them may have happened");
+	log_warn("some requests got no response; any writes among them may have been applied");
 	_exit(DDB_EXIT_DONE);
 }
 
@@ -86,7 +86,7 @@ static int listen_at_port(struct web *w)
 	snprintf(at.host, sizeof at.host, "%s", h.host);
 	held = startup_bind(&at);
 	if (held < 0 && errno == EADDRINUSE && w->port == NO_PORT) {
-		log_info("port %d is taken, so the page is at another one", at.port);
+		log_info("port %d is taken, so another port is used", at.port);
 		at.port = 0;
 		held = startup_bind(&at);
 	}

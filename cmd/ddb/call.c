@@ -21,7 +21,7 @@ static int read_stdin(struct buf *b)
 		uint8_t *room = buf_room(b, 65536);
 
 		if (room == NULL) {
-			log_err("standard input: more than 16 MB");
+			log_err("standard input: more than 16 MB, which is the limit for a request");
 			return DDB_EXIT_USAGE;
 		}
 		n = read(STDIN_FILENO, room, 65536);

@@ -427,7 +427,7 @@ const char *sync_state_read(struct sync_state *s, struct bytes text)
 	bool ok = json_fields_parse(text, fields, ARRAY_LEN(fields));
 
 	if (version == 0)
-		return "it is no state file of ddb sync";
+		return "it is not a state file of ddb sync";
 	if (version != SYNC_STATE_VERSION)
 		return "its format is that of a newer ddb";
 	if (!ok || !read_phase(s, text) || !read_server(s, SYNC_SOURCE, text, "Source") ||

@@ -31,7 +31,7 @@ struct template_table *template_reader_add_table(struct template_reader *r, cons
 		template_node_report(&table->name_problems, name->text);
 	else
 		template_node_remark(&table->name_problems, name != NULL ? name : at,
-		                     "TableName is missing, or is not a text");
+		                     "TableName is missing, or is not a string");
 	return table;
 }
 

@@ -70,7 +70,7 @@ void template_scaling_set_policy(struct template_tree *t, const struct template_
 
 	if (target->policy != NULL || configuration == NULL) {
 		template_node_remark(&table->notes, at, "%.200s is left out: %s", at->text,
-		                     configuration == NULL ? "ddb has only policies of target tracking"
+		                     configuration == NULL ? "ddb supports only target tracking policies"
 		                                           : "its target has another policy");
 		return;
 	}

@@ -84,7 +84,7 @@ static void note_others(struct seeds *s, const struct template_node *map, const 
 	     i++)
 		if (!template_node_is_one_of(map->v[i].key, known))
 			template_node_remark(&s->r->out->notes, map->v[i].key,
-			                     "%.200s is left out: a seed has no such member", map->v[i].key->text);
+			                     "%.200s is left out: a seed has no such field", map->v[i].key->text);
 }
 
 static void read_category(struct seeds *s, const struct template_node *category)

@@ -345,7 +345,8 @@ static const struct template_node *expand(struct template_sls *s, const struct t
 		else if (value->kind == TEMPLATE_UNKNOWN)
 			doubts = template_node_doubts(s->tree, doubts, value);
 		else
-			whole = template_node_unknown(s->tree, at, "a variable in the middle of a text is not a text");
+			whole = template_node_unknown(s->tree, at,
+			                              "a variable inside a string must have a string as its value");
 		i += n + 2;
 	}
 	if (whole == NULL)

@@ -50,7 +50,8 @@ static const struct kind *only_kind(const struct opt_usage *usage, const struct 
 			found = k;
 	}
 	if (found == NULL)
-		opt_fail(usage, "say what is to happen, such as --throttle 0.2, --error 1 --count 2, or --delay 500ms");
+		opt_fail(usage,
+		         "no fault given; choose one, such as --throttle 0.2, --error 1 --count 2, or --delay 500ms");
 	if (found->share != NULL && j->share != NULL)
 		opt_fail(usage, "--share is for --delay and --stale; --%s has its share already", found->name);
 	if (j->table.n > 1 || j->index.n > 1 || j->op.n > 1)
@@ -68,10 +69,10 @@ static double share_of(const struct opt_usage *usage, const char *text)
 	else if (*end != '\0')
 		share = 0;
 	if (!(share >= 0.000001 && share <= 1))
-		opt_fail(
-			usage,
-			"\"%s\" is no share from 0.000001 to 1, such as 0.2 or 20%%; --count limits the number of hits",
-			text);
+		opt_fail(usage,
+		         "\"%s\" is not a share from 0.000001 to 1, such as 0.2 or 20%%; --count limits the number of "
+		         "hits",
+		         text);
 	return share;
 }
 
@@ -81,7 +82,7 @@ static uint64_t ms_of(const struct opt_usage *usage, const struct kind *k)
 	uint64_t ms = 0;
 
 	if (k->time != NULL && (quantity_lacks_unit(k->time) || !quantity_duration(k->time, &ms) || ms == 0))
-		opt_fail(usage, "--%s: \"%s\" is no time; give a number and its unit, such as 1500ms, 2s or 1m",
+		opt_fail(usage, "--%s: \"%s\" is not a duration; give a number and its unit, such as 1500ms, 2s or 1m",
 		         k->name, k->time);
 	return ms;
 }

@@ -66,7 +66,8 @@ static int send_reset(struct reset *r, bool may_lack)
 		return 0;
 	}
 	if (strcmp(d->answer.type, "UnknownOperationException") == 0) {
-		log_err("%s has no resets: it is not ddb, or an earlier version", client_endpoint(d->client));
+		log_err("%s does not support resets: it is not ddb, or is an earlier version",
+		        client_endpoint(d->client));
 		return DDB_EXIT_USAGE;
 	}
 	return may_lack && strcmp(d->answer.type, "ResourceNotFoundException") == 0 ? 0 : data_fail(d);

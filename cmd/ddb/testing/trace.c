@@ -96,7 +96,7 @@ static void read_answer(struct trace *t, size_t i, struct msg_trace_told *told)
 		t->operations_checked = true;
 	}
 	if (has_gap)
-		log_warn("%s was away, or this trace was paused: requests may be missing", t->router[i].name);
+		log_warn("%s was unreachable, or this trace was paused: requests may be missing", t->router[i].name);
 	if (told->missed > 0)
 		log_warn("%llu requests of %s are missing: they came faster than they were printed",
 		         (unsigned long long)told->missed, t->router[i].name);
@@ -135,8 +135,8 @@ static bool ask_routers(struct trace *t)
 			read_answer(t, i, &told);
 			any = true;
 		} else if (!t->at[i].silent) {
-			log_warn("%s does not answer%s", t->router[i].name,
-			         t->home_runs && t->at[i].ask.session == 0 ? ", or is of an earlier version" : "");
+			log_warn("%s does not respond%s", t->router[i].name,
+			         t->home_runs && t->at[i].ask.session == 0 ? ", or runs an earlier version" : "");
 			t->at[i].silent = true;
 		}
 	}

@@ -238,8 +238,9 @@ int backup_newest(struct data *d, char **arn)
 	if (code == 0 && is_newer(n.other, n.arn))
 		log_warn("table %s: its newest backup is not AVAILABLE; ddb backup --list shows it", d->table);
 	if (code == 0 && is_newer(n.foreign, n.arn))
-		log_warn("table %s: its newest backup is of another timeline, and is restored only by its ARN: %s",
-		         d->table, n.foreign);
+		log_warn(
+			"table %s: its newest backup is from another timeline, and can be restored only by its ARN: %s",
+			d->table, n.foreign);
 	free(n.foreign);
 	free(n.other);
 	*arn = n.arn;
@@ -302,7 +303,7 @@ int backup_run(int argc, char **argv)
 	if (system && !show)
 		opt_fail(&usage, "--system needs --list");
 	if (what == NULL && !show)
-		opt_fail(&usage, "a table is missing; --list shows all backups");
+		opt_fail(&usage, "no table given; --list shows all backups");
 	if (delete && (show || !backup_is_arn(what)))
 		opt_fail(&usage, "--delete needs the ARN of a backup, which --list shows");
 	code = data_open(&d, delete ? NULL : what);

@@ -102,7 +102,7 @@ static void explain_form(struct bytes description)
 	struct bytes input = BYTES_LIT("{}");
 
 	json_member(description, "InputS3Configuration", &input);
-	log_info("note: all were refused.  They were read as %s; `ddb load` reads plain items, dumps and CSV",
+	log_info("note: all records were rejected.  They were read as %s; `ddb load` reads plain items, dumps and CSV",
 	         json_member_is(input, "InputFormat", "ION")
 	                 ? "Ion, as in {Item:{id:\"a\"}}"
 	                 : "DynamoDB JSON, as in {\"Item\":{\"id\":{\"S\":\"a\"}}}, and Ion needs --format ion");
@@ -120,7 +120,7 @@ static int follow_bulk_put(struct data *d, const struct bulk *m)
 		return code;
 	read = schema_text(description, bulk_puts.items);
 	failed = schema_text(description, "FailedItemCount");
-	log_info("%srecords processed: %s, of which refused: %s", m->cancel ? "cancelled; " : "", read, failed);
+	log_info("%srecords processed: %s, of which rejected: %s", m->cancel ? "cancelled; " : "", read, failed);
 	log_report(description);
 	if (!m->cancel && failed[0] != '\0' && strcmp(failed, "0") != 0)
 		code = DDB_EXIT_LINES;

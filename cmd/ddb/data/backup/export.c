@@ -133,11 +133,11 @@ static int dump_locally(int argc, char **argv)
 	if (!s3_job_peek(&(struct opt_usage){ .program = "ddb export", .what = "", .opts = opts, .operands_max = 2 },
 	                 argc, argv, operand) ||
 	    stat(operand[1], &st) != 0 || !S_ISDIR(st.st_mode)) {
-		log_info("without s3://BUCKET this is ddb dump");
+		log_info("without s3://BUCKET this runs ddb dump");
 		return dump_run(argc, argv);
 	}
 	path = mem_fmt("%s/%s.jsonl", operand[1], operand[0]);
-	log_info("without s3://BUCKET this is ddb dump, to %s", path);
+	log_info("without s3://BUCKET this runs ddb dump, to %s", path);
 	code = s3_job_locally(&d, dump_run, operand[0], path, NULL);
 	free(path);
 	return code;

@@ -145,7 +145,7 @@ static int create_and_load(struct data *d, const struct opt_usage *usage, const 
 		return DDB_EXIT_USAGE;
 	if (strcmp(path, "-") != 0 && access(path, R_OK) != 0)
 		opt_fail(usage, "%s: %s; give a file or s3://BUCKET/PREFIX", path, strerror(errno));
-	log_info("without s3://BUCKET this is ddb create and ddb load");
+	log_info("without s3://BUCKET this runs ddb create and ddb load");
 	code = data_open(d, table);
 	data_begin(d);
 	if (code == 0)
@@ -191,7 +191,8 @@ static void check_import_options(const struct opt_usage *usage, struct import *m
 	if (m->delimiter != NULL && strcmp(m->delimiter, "tab") == 0)
 		m->delimiter = "\t";
 	if (m->from.bucket != NULL && m->key == NULL)
-		opt_fail(usage, "--key is missing: an import makes a new table, as with --key id:S");
+		opt_fail(usage,
+		         "--key is missing: an import creates a new table, which needs a key, such as --key id:S");
 }
 
 int import_run(int argc, char **argv)
@@ -235,7 +236,7 @@ int import_run(int argc, char **argv)
 	if (!s3_job_is_meant(argc, argv)) {
 		if (s3_job_peek(&usage, argc, argv, operand) && m.key != NULL)
 			return create_and_load(&d, &usage, &m, operand[0], operand[1]);
-		log_info("without s3://BUCKET this is ddb load%s",
+		log_info("without s3://BUCKET this runs ddb load%s",
 		         strcmp(argv[1], "list") == 0 ? ", into the table \"list\"; --list shows the imports" : "");
 		return load_run(argc, argv);
 	}

@@ -110,8 +110,8 @@ static int from_table(struct data *d, const char *source, const char *as, uint64
 	code = data_fail(d);
 	if (strcmp(d->answer.type, "InvalidRestoreTimeException") == 0 ||
 	    strcmp(d->answer.type, "TableNotFoundException") == 0)
-		log_err("`ddb recovery %s` shows the times that can be restored; `ddb-archive restore` also has "
-		        "dropped tables",
+		log_err("`ddb recovery %s` shows the times that can be restored; `ddb-archive restore` can also "
+		        "restore dropped tables",
 		        source);
 	return code;
 }
@@ -173,10 +173,8 @@ static int wait_until_restored(struct data *d)
 		stalled = backup_watch(&watch, d->table, json_member_find(table, BYTES_LIT("RestoreSummary")), items) >=
 		          STALLED_MS;
 		if (stalled && !warned)
-			log_warn("table %s has received no items for %d s; the restore continues.  It may wait for "
-			         "other "
-			         "restores; ddb status shows if "
-			         "something is wrong; ddb drop %s ends it",
+			log_warn("table %s has received no items for %d s; the restore continues.  It may be waiting "
+			         "for other restores.  Check `ddb status`, or cancel it with `ddb drop %s`",
 			         d->table, STALLED_MS / 1000, d->table);
 		warned = stalled;
 	}

@@ -332,7 +332,7 @@ static bool read_number(struct columns *c, struct bytes cell, struct num *n)
 	if (by_point)
 		return advise_option(c, cell,
 		                     comma ? "is not a number with a decimal comma; --decimal-point reads it"
-		                           : "has separators of thousands; --decimal-point reads it");
+		                           : "has thousands separators; --decimal-point reads it");
 	if (by_comma)
 		return advise_option(c, cell,
 		                     "is not a number; if its comma is a decimal one, --decimal-comma reads it");

@@ -164,7 +164,7 @@ static int read_input(struct definitions *s, struct reader *in, bool dump)
 
 	read_schemas(in, &text);
 	if (text.n == 0 && dump) {
-		log_err("%s: no dump: it does not begin with a table's schema", in->name);
+		log_err("%s: not a dump: it does not begin with a table's schema", in->name);
 		code = DDB_EXIT_USAGE;
 	} else if (text.n == 0 && (code = reader_rest(in, &rest)) == 0) {
 		/* Restore the empty lines that were skipped, so that messages have the right line numbers. */

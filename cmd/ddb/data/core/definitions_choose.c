@@ -263,8 +263,8 @@ static size_t choose_all(struct definitions *s)
 	bool required = has_required(t);
 
 	if (problems > 0)
-		log_err("%s: there may be tables in what cannot be read; the others can be made one by one, by their "
-		        "names",
+		log_err("%s: the parts that cannot be read may define tables; you can create the other tables one by "
+		        "one, by name",
 		        s->name);
 	for (size_t i = 0; i < t->n; i++) {
 		const struct template_table *table = &t->v[i];
@@ -278,7 +278,7 @@ static size_t choose_all(struct definitions *s)
 			         label(table) != NULL ? label(table) : "of a seed");
 	}
 	if (s->n == 0)
-		log_err("%s: none of its tables can be made", s->name);
+		log_err("%s: none of its tables can be created", s->name);
 	return problems + (s->n == 0);
 }
 

@@ -53,14 +53,14 @@ int dir_make(struct dir *d, const char *path)
 	if (d->fd < 0)
 		return file_failed(path);
 	if (flock(d->fd, LOCK_EX | LOCK_NB) != 0) {
-		log_err("%s: another process writes it", path);
+		log_err("%s: another process is writing to it", path);
 		return DDB_EXIT_BUSY;
 	}
 	n = scandir(path, &v, is_file, alphasort);
 	if (n < 0)
 		return file_failed(path);
 	if (n > 0) {
-		log_err("%s: not empty, there is %s; name a new directory", path, v[0]->d_name);
+		log_err("%s: not empty, it contains %s; name a new directory", path, v[0]->d_name);
 		code = DDB_EXIT_USAGE;
 	}
 	free_entries(v, n);
@@ -162,7 +162,7 @@ int dir_read(const char *path, struct dir_files *files)
 		const char *name = v[i]->d_name;
 
 		if (file_has_ending(name, PLAIN UNFINISHED) || file_has_ending(name, PACKED UNFINISHED)) {
-			log_err("%s: the dump was not finished: there is %s", path, name);
+			log_err("%s: the dump was not finished: it contains %s", path, name);
 			code = DDB_EXIT_USAGE;
 		} else if (dir_is_dump(name)) {
 			dir_files_add(files, mem_fmt("%s/%s", path, name));

@@ -90,7 +90,7 @@ static int take_answer(struct lanes *l, struct lane *lane)
 	if (moved)
 		l->moved_ms = now;
 	if (r == BATCH_PAUSE && now > MAX(l->moved_ms, lane->begun_ms) + l->opts.patience_ms) {
-		log_err("nothing %s for %g s", l->work->done, (double)l->opts.patience_ms / 1000);
+		log_err("timed out: nothing %s for %g s", l->work->done, (double)l->opts.patience_ms / 1000);
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	lane->state = r != BATCH_DONE ? LANE_WAITING : l->work->retire != NULL ? LANE_DONE : LANE_IDLE;

@@ -80,7 +80,7 @@ static void find_mixed(struct warning *w, const struct columns *c)
 		if (column->seen.strings == 0 || column->seen.tag == ITEM_NONE || column->seen.tag == ITEM_NULL)
 			continue;
 		if (w->names.n == 0)
-			buf_fmt(&w->advice, "%.*s:S in the header keeps all of a column strings",
+			buf_fmt(&w->advice, "%.*s:S in the header stores the whole column as strings",
 			        BYTES_ARG(example_name(column)));
 		name_column(w, column);
 	}
@@ -98,7 +98,7 @@ static void find_documents(struct warning *w, const struct columns *c)
 static void find_rounded(struct warning *w, const struct columns *c)
 {
 	w->what = "cells like 1.23457E+18 were stored, which a spreadsheet may have rounded";
-	buf_str(&w->advice, "it keeps all digits if it imports these columns as text");
+	buf_str(&w->advice, "to keep all digits, import these columns into the spreadsheet as text");
 	for (size_t i = 0; i < c->n; i++)
 		if (c->column[i].rounded)
 			losses_add(&w->names, c->column[i].name, NULL);
@@ -124,7 +124,7 @@ void mistyped_warn(struct reader *in, struct data *d, bool ask, uint64_t *told)
 	uint64_t nothing = bytes_fnv(BYTES_FNV, bytes_str(d->table)), hash = nothing;
 
 	in->buffers = (struct losses){ 0 };
-	buf_str(&buffers.advice, "`ddb load --infer-types` makes binary of them");
+	buf_str(&buffers.advice, "`ddb load --infer-types` stores them as binary");
 	if (in->columns.infer)
 		find_mixed(&cells, &in->columns);
 	else
@@ -179,7 +179,7 @@ static void sample_table(struct data *d, struct columns *c)
 
 void mistyped_warn_imported(struct data *d)
 {
-	struct warning w = { .what = "an import of CSV stores all but keys as strings, also" };
+	struct warning w = { .what = "a CSV import stores all non-key attributes as strings, including" };
 	struct columns c;
 
 	columns_init(&c);

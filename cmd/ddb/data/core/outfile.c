@@ -32,8 +32,8 @@ static int refuse_name(const char *path)
 
 	for (size_t i = 0; i < ARRAY_LEN(others); i++) {
 		if (file_has_ending(path, others[i][0])) {
-			log_err("%s: only .gz compresses; write to standard output and pipe that into %s", path,
-			        others[i][1]);
+			log_err("%s: only .gz compression is supported; write to standard output and pipe that into %s",
+			        path, others[i][1]);
 			return DDB_EXIT_USAGE;
 		}
 	}
@@ -91,7 +91,7 @@ static int begin_temp(struct outfile *f)
 		return 0;
 	if (errno != EWOULDBLOCK)
 		return file_failed(f->beside);
-	log_err("%s: another process writes it", f->beside);
+	log_err("%s: another process is writing to it", f->beside);
 	return DDB_EXIT_BUSY;
 }
 

@@ -72,7 +72,7 @@ int reader_open(struct reader *in, const char *path, const struct reader_opts *o
 	if (init_window(in, BYTES_NONE, opts != NULL ? opts : &no_opts) != 0)
 		code = DDB_EXIT_USAGE;
 	if (in->opts->decimal_comma && in->opts->decimal_point) {
-		log_err("--decimal-comma or --decimal-point, not both");
+		log_err("give --decimal-comma or --decimal-point, not both");
 		code = DDB_EXIT_USAGE;
 	}
 	return code == 0 ? read_separator(in) : code;
@@ -325,8 +325,8 @@ bool reader_ready(const struct reader *in, int wait_ms)
 void reader_remarks(const struct reader *in)
 {
 	if (in->json.partial)
-		log_warn("%s: a scan or query that ended before its table did: LastEvaluatedKey or NextToken is there, "
-		         "and items are missing",
+		log_warn("%s: this is the result of an incomplete scan or query: it contains LastEvaluatedKey or "
+		         "NextToken, so items are missing",
 		         in->name);
 	reader_rows_remarks(in);
 }

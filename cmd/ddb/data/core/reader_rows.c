@@ -308,10 +308,10 @@ void reader_rows_remarks(const struct reader *in)
 		         "of `ddb load` instead of joining them",
 		         in->name, in->header_again);
 	if (in->columns.missing)
-		log_warn("%s: cells with NA in place of a number or a boolean were taken for empty", in->name);
+		log_warn("%s: cells with NA in place of a number or a boolean were treated as empty", in->name);
 	if (in->assumed && in->columns.decimal == INPUT_DECIMAL_EITHER)
-		log_warn("%s: numbers like 1.200 were stored as 1.2 before a decimal comma came; --decimal-comma reads "
-		         "them as 1200",
+		log_warn("%s: numbers like 1.200 were stored as 1.2 before a decimal comma was found; --decimal-comma "
+		         "reads them as 1200",
 		         in->name);
 	if (in->assumed && is_localized(in))
 		log_warn("%s: numbers like 1.200 were read as %s, since others have a decimal %s; --decimal-%s reads "

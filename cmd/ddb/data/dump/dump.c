@@ -146,7 +146,7 @@ static int work_all(void *arg)
 	for (size_t i = 0; code == 0 && i < names.n; i++) {
 		code = dump_next(o, names.v[i], i, names.n);
 		if (is_gone(&o->d, code)) {
-			log_warn("%s: dropped meanwhile, and not in the dump", names.v[i]);
+			log_warn("%s: dropped meanwhile, so this table is not in the dump", names.v[i]);
 			code = 0;
 		} else {
 			done++;
@@ -202,9 +202,9 @@ int dump_run(int argc, char **argv)
 	int i = command_parse(&usage, argc, argv);
 
 	if (plain && o.d.typed)
-		opt_fail(&usage, "--plain or --typed, not both");
+		opt_fail(&usage, "give --plain or --typed, not both");
 	if (all && (argc - i > 1 || o.no_schema))
-		opt_fail(&usage, o.no_schema ? "--all writes schemas, so it excludes --no-schema"
+		opt_fail(&usage, o.no_schema ? "--all writes schemas, so it cannot be combined with --no-schema"
 		                             : "--all takes a directory and nothing else");
 	o.d.typed = !plain;
 	o.out = (struct output){ .plain = plain, .to = &o.file };

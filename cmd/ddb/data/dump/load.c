@@ -120,7 +120,9 @@ static int add_operand(struct dir_files *files, const char *table, const char *p
 	if (export == NULL) {
 		dir_files_add(files, mem_str(path));
 	} else if (table == NULL) {
-		log_err("%s: an export does not describe its table; create that, then: ddb load TABLE %s", path, path);
+		log_err("%s: an export does not describe its table; create the table first, then run: ddb load TABLE "
+		        "%s",
+		        path, path);
 		code = DDB_EXIT_USAGE;
 	} else if ((code = manifest_files(export, files)) == 0 && files->n == 0) {
 		log_info("%s: the export has no items", path);

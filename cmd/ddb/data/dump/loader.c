@@ -49,7 +49,7 @@ static int refuse_line(struct loader *l, uint64_t number, struct bytes text, con
 	if (l->refused <= LOGGED_MAX)
 		log_err("%s: %s: line %" PRIu64 ": %s", l->d.table, l->in.name, number, why);
 	if (l->refused == LOGGED_MAX)
-		log_err("further refused lines are only counted");
+		log_err("further rejected lines are counted, but not shown");
 	return write_reject(l, text);
 }
 
@@ -139,7 +139,7 @@ static const char *key_problem(enum key_result r)
 	case KEY_MISSING:
 		return "no key attribute";
 	case KEY_WRONG_TYPE:
-		return "a key attribute of another type: its";
+		return "a key attribute of the wrong type: its";
 	case KEY_EMPTY:
 		return "an empty key attribute:";
 	default:
@@ -289,10 +289,10 @@ static int prepare_table(struct loader *l)
 		code = create_table(l);
 		l->made = true;
 	} else {
-		log_err("%s: no such table here; create it first, or load a dump, which says what its table is like",
+		log_err("%s: no such table here; create it first, or load a dump, which includes the table's schema",
 		        l->d.table);
 		if (dir_is_file(l->d.table) || dir_is_directory(l->d.table))
-			log_err("to load the tables of the file of that name: ddb load --all %s", l->d.table);
+			log_err("a file has that name; to load the tables in it, run: ddb load --all %s", l->d.table);
 		isolation_explain(l->d.client, "was used", l->d.table);
 		return DDB_EXIT_NEGATIVE;
 	}
@@ -313,7 +313,7 @@ static uint64_t resume_line(const struct loader *l)
 static void log_file_name(const struct loader *l)
 {
 	if (l->several)
-		log_err("%s: that line is of %s; the files after it are not loaded", l->d.table, l->in.name);
+		log_err("%s: that line is in %s; the files after it are not loaded", l->d.table, l->in.name);
 }
 
 /* Print the summary.  Returns the exit code. */
@@ -325,7 +325,7 @@ static int finish(struct loader *l, int code)
 		return code;
 	if (signals_asked(&l->stop) && !(l->changes && l->end && code == 0)) {
 		lanes_settle(&l->lanes);
-		log_err("%s: interrupted: %" PRIu64 " items written, %" PRIu64 " lines refused; --from %" PRIu64
+		log_err("%s: interrupted: %" PRIu64 " items written, %" PRIu64 " lines rejected; --from %" PRIu64
 		        " resumes the load",
 		        table, l->written, l->refused, resume_line(l));
 		log_file_name(l);
@@ -338,7 +338,7 @@ static int finish(struct loader *l, int code)
 			if (l->lanes.v[k].state != LANE_IDLE)
 				reject_unwritten(l, &l->lanes.v[k].batch);
 		reject_unwritten(l, &l->lanes.next);
-		log_err("%s: %" PRIu64 " items written, %" PRIu64 " lines refused, stopped near line %" PRIu64
+		log_err("%s: %" PRIu64 " items written, %" PRIu64 " lines rejected, stopped near line %" PRIu64
 		        "; --from %" PRIu64 " resumes the load",
 		        table, l->written, l->refused, l->in.line, line);
 		log_file_name(l);
@@ -349,14 +349,14 @@ static int finish(struct loader *l, int code)
 	if (l->from > 0 && l->written + l->refused == 0)
 		log_warn("%s: %s has no items from line %" PRIu64 " on", table, l->in.name, l->from);
 	if (l->replaced > 0)
-		log_warn("%s: %" PRIu64 " items of %s replaced others of it: they have the same keys", table,
+		log_warn("%s: %" PRIu64 " items of %s overwrote other items from that input with the same keys", table,
 		         l->replaced, l->in.name);
 	if (l->misfits && l->made)
-		log_info("%s: items that are older than an index may not fit its key, and the API refuses to write "
-		         "those; run `ddb index %s drop NAME`, load again, and add the index then",
+		log_info("%s: items that are older than an index may not fit its key, and the API rejects such items; "
+		         "run `ddb index %s drop NAME`, load again, and then add the index",
 		         table, table);
 	if (l->refused > 0 || l->progress.line.on)
-		log_info("%s: %" PRIu64 " items written, %" PRIu64 " lines refused", table, l->written, l->refused);
+		log_info("%s: %" PRIu64 " items written, %" PRIu64 " lines rejected", table, l->written, l->refused);
 	return l->refused > 0 ? DDB_EXIT_LINES : 0;
 }
 

@@ -55,7 +55,7 @@ static int read_manifest(const char *directory, const char *name, struct buf *te
 	int code = DDB_EXIT_USAGE;
 
 	if (!dir_is_file(path))
-		log_err("%s: the export is unfinished or incomplete: it has no %s", directory, name);
+		log_err("%s: the export is unfinished or incomplete: cannot find %s", directory, name);
 	else if (file_read(path, text) != 0)
 		log_err("%s: %m", path);
 	else
@@ -70,7 +70,7 @@ static int check_summary(const char *directory, struct bytes summary)
 	int code = DDB_EXIT_USAGE;
 
 	if (strcmp(type, "INCREMENTAL_EXPORT") == 0)
-		log_err("%s: an incremental export has changes, not items; load a full one", directory);
+		log_err("%s: an incremental export has changes, not items; load a full export instead", directory);
 	else if (strcmp(format, "ION") == 0)
 		log_err("%s: an export in Ion cannot be loaded; `ddb import` reads it from its bucket", directory);
 	else

@@ -394,7 +394,7 @@ static int add_input(struct seed *s, const char *path, struct reader *in, const 
 	if (content == CONTENT_ITEMS || (named != NULL && content == CONTENT_BATCH))
 		return add_items(s, path, own, named != NULL);
 	if (named != NULL && (!named->beside_tables || find_file(path, s->alone, s->alone_n) == NULL)) {
-		log_info("%s: it is read only as far as another file of the seed refers to it", path);
+		log_info("%s: only the parts of it that another file of the seed refers to are read", path);
 		return 0;
 	}
 	code = add_source(s, path, in, own, named != NULL);
@@ -422,7 +422,7 @@ static int add_seed_file(struct seed *s, const char *path, const char *table)
 
 static int refuse_special(const char *path)
 {
-	log_err("%s: not a regular file; a seed has files, and a directory of files for each table", path);
+	log_err("%s: not a regular file; a seed may contain only files, and one directory of files per table", path);
 	return DDB_EXIT_USAGE;
 }
 
@@ -512,7 +512,7 @@ int seed_open(struct seed *s, const char *path, const struct home_seed_opts *opt
 		return code;
 	code = add_all(s, path);
 	if (code == 0 && s->n == 0) { /* a container's runtime makes an empty directory for a mistyped mount */
-		log_err("%s: this seed has no files; ddb-reset(1) says what it takes", path);
+		log_err("%s: this seed has no files; see ddb-reset(1) for the kinds of files that it accepts", path);
 		code = DDB_EXIT_USAGE;
 	}
 	return code == 0 ? check_use(s, path) : code;
@@ -581,8 +581,7 @@ static bool is_to_load(const struct seed_table *t)
 static int forgive_lines(const char *path, int code)
 {
 	if (code == DDB_EXIT_LINES)
-		log_warn("%s: the seed goes on without the items that were refused; correct them, and run `ddb reset "
-		         "--seed`",
+		log_warn("%s: the seed continues without the rejected items; correct them, and run `ddb reset --seed`",
 		         path);
 	return code == DDB_EXIT_LINES ? 0 : code;
 }

@@ -209,7 +209,7 @@ static void review_difference(struct review *r, const struct expr_node *n, const
 		return;
 	buf_fmt(&r->remark, "%.*s is read as a subtraction", BYTES_ARG(text));
 	put_string_advice(&r->remark, text);
-	buf_str(&r->remark, "; to subtract, put blanks around the minus");
+	buf_str(&r->remark, "; to subtract, put spaces around the minus");
 	end_remark(r);
 }
 

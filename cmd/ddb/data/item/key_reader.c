@@ -41,7 +41,7 @@ static const char *add_key_part(struct item_build *b, const struct key_part *par
 	if (v.tag == ITEM_S)
 		return v.body.n > 0 ? data_key_parse(b, part, v.body) : "is empty";
 	item_build_raw(b, v.raw);
-	return v.tag == part->tag ? NULL : "has another type";
+	return v.tag == part->tag ? NULL : "has the wrong type";
 }
 
 static enum reader_result refuse_key(struct key_reader *k, const struct key_part *part, const char *fault)
@@ -91,7 +91,7 @@ static enum reader_result next_key_of_rows(struct key_reader *k)
 		return r == KEY_ROWS_SKIPPED ? READER_ITEM : READER_REFUSED;
 	if (!k->rows.wary || !may_be_cut_off(k))
 		return extract_key(k);
-	buf_str(&k->why, "the last line has no newline, so its key may be cut off; if it is whole, add the newline");
+	buf_str(&k->why, "the last line has no newline, so its key may be cut off; if it is complete, add the newline");
 	return READER_REFUSED;
 }
 

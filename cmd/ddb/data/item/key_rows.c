@@ -85,14 +85,14 @@ static bool names_key(const struct key_schema *key, struct bytes text)
 static const char *doubt_line(const struct key_rows *r, struct bytes text, bool first)
 {
 	if (names_key(&r->schema->key, text))
-		return "this looks like a header, but a header comes first and names the whole key";
+		return "this looks like a header, but a header must come first and name all key attributes";
 	if (r->form != KEY_ROWS_AUTO)
 		return NULL;
 	if (text.p[0] == '{')
 		return "this looks like JSON, but the first line does not";
 	if (first && r->row.n == 1 && r->schema->key.n == 1 &&
 	    (bytes_contains(text, BYTES_LIT(",")) || bytes_contains(text, BYTES_LIT("  "))))
-		return "this looks like several columns, but is no header of CSV or TSV that names the key";
+		return "this looks like several columns, but is not a CSV or TSV header that names the key";
 	for (size_t i = 0; i < r->row.n; i++)
 		if (bytes_is(input_csv_cell(&r->row, i), "null"))
 			return "null is what jq prints for a missing attribute";
@@ -137,11 +137,12 @@ static const char *doubt_cell(const struct key_rows *r, struct bytes text, size_
 		return "the point may separate thousands; write the number without such separators";
 	if (r->form == KEY_ROWS_CSV && (bytes_starts(cell, BYTES_LIT(" ")) || bytes_ends(cell, BYTES_LIT(" "))) &&
 	    text.p[r->row.cells[i].from] != '"')
-		return "the blanks around the key may belong to it; remove them, or put the cell in quotes";
+		return "the spaces around the key may be part of it; remove them, or put the cell in quotes";
 	if (r->form != KEY_ROWS_AUTO)
 		return NULL;
 	if (bytes_starts(cell, BYTES_LIT("\"")) || columns_unguarded(cell).n < cell.n)
-		return "the quote may belong to the key: --format csv takes it off, --format tsv keeps it";
+		return "the leading quote may be part of the key; use --format csv to remove it, or --format tsv to "
+		       "keep it";
 	if (cell.n < verbatim_cell(&r->row, text, i).n)
 		return r->header.n > 0
 		               ? "the backslash may begin an escape: use --format tsv if it does, or else --format csv"
@@ -172,7 +173,7 @@ static bool check_row(const struct key_rows *r, struct bytes text, bool first, s
 			return true;
 		buf_fmt(why, "%zu value%s, but the key is ", r->row.n, r->row.n == 1 ? "" : "s");
 		schema_key_text(key, why);
-		buf_str(why, r->row.n < key->n ? "; a tab separates the values, or what --separator names"
+		buf_str(why, r->row.n < key->n ? "; separate the values with tabs, or give --separator"
 		                               : "; further columns need a header that names the key");
 	}
 	return false;

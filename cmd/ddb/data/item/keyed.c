@@ -43,7 +43,7 @@ static void count_key(struct keyed *k, const struct batch *b, size_t i, enum out
 	static const char *const texts[OUTCOMES] = {
 		[OUTCOME_MISSING] = "no such item",
 		[OUTCOME_KEPT] = "the condition is false",
-		[OUTCOME_UNKNOWN] = "an attempt whose answer was lost may have deleted the item",
+		[OUTCOME_UNKNOWN] = "an attempt whose response was lost may have deleted the item",
 	};
 	struct buf key = { 0 };
 
@@ -52,7 +52,7 @@ static void count_key(struct keyed *k, const struct batch *b, size_t i, enum out
 		return;
 	pjson_write_item(&(struct json_write){ .b = &key }, batch_text(b, &b->lines[i]));
 	log_err("%s: line %" PRIu64 ": %.*s: %s%s", k->d->table, b->lines[i].number, BYTES_ARG(key), texts[outcome],
-	        k->count[outcome] == KEYS_LOGGED_MAX ? "; further such keys are only counted" : "");
+	        k->count[outcome] == KEYS_LOGGED_MAX ? "; further such keys are counted, but not shown" : "");
 	buf_fini(&key);
 }
 
@@ -294,7 +294,7 @@ static int run_keys(struct keyed *k)
 		        lanes_first_open(&k->lanes, k->keys.line > 0 ? k->keys.line : 1), k->work->done);
 	} else if (end == READER_REFUSED) {
 		log_err("%s: line %" PRIu64 ": %.*s", k->d->table, k->keys.line, BYTES_ARG(k->keys.why));
-		log_err("%s: stopped there; the rest of the input is left out", k->d->table);
+		log_err("%s: stopped there; the rest of the input was not processed", k->d->table);
 		code = DDB_EXIT_USAGE;
 	} else if (end == READER_FAILED) {
 		code = DDB_EXIT_IO;

@@ -48,8 +48,8 @@ static int put_one(struct put *p)
 	code = data_fail(d);
 	if (p->in.fd >= 0)
 		log_err("%s: %s: line %" PRIu64 " %s", d->table, p->in.name, line,
-		        d->answer.unknown ? "may have been put; what follows was not put"
-		                          : "and what follows were not put");
+		        d->answer.unknown ? "may have been put; the lines after it were not"
+		                          : "and the lines after it were not put");
 	return code;
 }
 

@@ -96,7 +96,8 @@ static int put_index(struct search *s)
 		log_err("%s has no vector index; `ddb index %s add NAME=ATTRIBUTE --vector` creates one", s->d.table,
 		        s->d.table);
 	else if (fitting == 0)
-		log_err("%s has no vector index %s, but these: %.*s", s->d.table, s->index, BYTES_ARG(names));
+		log_err("%s has no vector index %s; its vector indexes are: %.*s", s->d.table, s->index,
+		        BYTES_ARG(names));
 	else if (fitting != 1)
 		log_err("%s: name one of its vector indexes with --index: %.*s", s->d.table, BYTES_ARG(names));
 	buf_fini(&names);
@@ -116,7 +117,7 @@ static int put_search_hash(struct search *s, struct buf *out)
 	if (name == NULL) {
 		log_err("%s: --hash does not apply: the index has no HASH attribute", s->d.table);
 	} else if (s->hash == NULL) {
-		log_err("%s: the index is searched for one value of %s: give it with --hash", s->d.table, name);
+		log_err("%s: a search of this index needs a value of %s: give it with --hash", s->d.table, name);
 	} else {
 		part = (struct key_part){ bytes_str(name), schema_type(&s->d.schema, name) };
 		code = data_key_value(&s->d, &part, s->hash, &v);

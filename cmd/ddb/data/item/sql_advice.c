@@ -19,23 +19,24 @@ struct habit {
 /* Of these only the first that matches is right. */
 static const struct habit counting[] = {
 	{ "group by",
-	  "a statement has no GROUP BY; to count each value, select that attribute, and add: | sort | uniq -c" },
+	  "PartiQL does not support GROUP BY; to count each value, select that attribute, and add: | sort | uniq -c" },
 	{ "count ( distinct",
-	  "a statement has no COUNT or DISTINCT; select the attribute, and add: | sort -u | grep -cvx '{}'" },
+	  "PartiQL does not support COUNT or DISTINCT; select the attribute, and add: | sort -u | grep -cvx '{}'" },
 	{ "count ( _",
-	  "a statement has no COUNT; write SELECT * with the condition NAME IS NOT MISSING, and give --count" },
-	{ "count (", "a statement has no COUNT; write SELECT *, and give --count" },
-	{ "select distinct|( distinct", "a statement has no DISTINCT; leave that out, and add: | sort -u" },
+	  "PartiQL does not support COUNT; write SELECT * with the condition NAME IS NOT MISSING, and give --count" },
+	{ "count (", "PartiQL does not support COUNT; write SELECT *, and give --count" },
+	{ "select distinct|( distinct", "PartiQL does not support DISTINCT; leave that out, and add: | sort -u" },
 };
 
 static const struct habit habits[] = {
-	{ OFFSETS, "a statement has no OFFSET; leave that out, and add: | awk 'NR > #'" },
-	{ "sum (|avg (|min (|max (", "a statement has no SUM, AVG, MIN or MAX; select the attribute, and add: | jq -s "
-	                             "'map(.NAME) | add, add / length, min, max'" },
+	{ OFFSETS, "PartiQL does not support OFFSET; leave that out, and add: | awk 'NR > #'" },
+	{ "sum (|avg (|min (|max (", "PartiQL does not support SUM, AVG, MIN or MAX; select the attribute, and add: | "
+	                             "jq -s 'map(.NAME) | add, add / length, min, max'" },
 	{ "_ join _|( select", "a statement reads one table; for the items that an attribute refers to, add: | jq -r "
 	                       ".NAME | ddb get OTHER --stdin=raw" },
-	{ "union select|union all", "a statement has no UNION; run ddb sql once for each SELECT" },
-	{ "_ like|_ ilike", "a condition has no LIKE; write begins_with(NAME, 'text') or contains(NAME, 'text')" },
+	{ "union select|union all", "PartiQL does not support UNION; run ddb sql once for each SELECT" },
+	{ "_ like|_ ilike",
+	  "PartiQL does not support LIKE; write begins_with(NAME, 'text') or contains(NAME, 'text')" },
 	{ "values (", "an INSERT takes one item, as in VALUE {'id': 'a', 'n': 1}; `ddb load TABLE FILE` writes many" },
 	{ "^ show tables|^ list tables|^ . tables", "`ddb tables` lists the tables" },
 	{ "^ describe|^ desc|^ show columns|^ show create|^ . schema", "`ddb desc TABLE` describes a table" },
@@ -107,10 +108,10 @@ static const char *limit_advice(struct bytes statement)
 	struct bytes number;
 
 	if (has_pattern(statement, OFFSETS "|group by|select distinct", &number))
-		return "a statement has no LIMIT or TOP; leave that out, and add at the end: | head -n #";
+		return "PartiQL does not support LIMIT or TOP; leave that out, and add at the end: | head -n #";
 	if (has_pattern(statement, "^ delete|^ update|count (|sum (|avg (|min (|max (", &number))
-		return "a statement has no LIMIT or TOP; leave that out";
-	return "a statement has no LIMIT or TOP; leave that out, and give --limit #";
+		return "PartiQL does not support LIMIT or TOP; leave that out";
+	return "PartiQL does not support LIMIT or TOP; leave that out, and give --limit #";
 }
 
 void sql_advice_put(struct bytes statement, struct bytes refusal, struct buf *out)

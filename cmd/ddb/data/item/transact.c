@@ -101,7 +101,7 @@ static const char *validate_action(const struct action *a)
 	bool item = a->item.p != NULL, key = a->key.p != NULL;
 
 	if (a->verb == VERBS)
-		return "none of put, update, delete, check and get";
+		return "the action must be put, update, delete, check or get";
 	if (item != (a->verb == PUT) || key == item)
 		return a->verb == PUT ? "put needs an \"item\", and no \"key\""
 		                      : "this action needs a \"key\", and no \"item\"";
@@ -110,7 +110,7 @@ static const char *validate_action(const struct action *a)
 	if (a->verb == CHECK && a->condition == NULL)
 		return "check needs an \"if\"";
 	if (a->verb == GET ? a->condition != NULL : a->select != NULL)
-		return a->verb == GET ? "get has no \"if\"" : "only get has a \"select\"";
+		return a->verb == GET ? "get does not take an \"if\"" : "only get has a \"select\"";
 	return NULL;
 }
 

@@ -71,11 +71,11 @@ static int fail(struct change_feed *s, const struct shard *x)
 		return data_fail_with(s->d, &s->source.answer);
 	if (source_has_lost(&s->source, &next))
 		log_err("%s: the cluster has lost some changes of the stream; --skip-lost prints those after them, and "
-		        "`ddb scan` the present items",
+		        "`ddb scan` prints the current items",
 		        s->d->table);
 	else if (x != NULL && x->listed && x->unread.place == SHARDS_OLDEST)
-		log_err("%s: the stream no longer has the changes at the start of a shard; `ddb scan` prints the "
-		        "present items, and --from now, with a new --state if any, the changes to come",
+		log_err("%s: the stream no longer has the changes at the start of a shard; use `ddb scan` for the "
+		        "current items, and --from now (with a new --state file, if any) for future changes",
 		        s->d->table);
 	else
 		log_err("%s: the stream no longer has the changes to resume from; start again with a new copy of the "
@@ -124,7 +124,7 @@ static int find_stream(struct change_feed *s, struct data *d, const char *arn)
 		s->shards.arn = json_member_text(table, "LatestStreamArn");
 	if (s->shards.arn != NULL)
 		return 0;
-	log_err("%s has no stream; --enable gives it one", d->table);
+	log_err("%s has no stream; use --enable to turn it on", d->table);
 	return DDB_EXIT_NEGATIVE;
 }
 
@@ -244,8 +244,8 @@ static int refuse_state(const char *name, const char *saved, const char *wanted,
 		log_err("%s belongs to another %s (%s); give another --state", name, given ? "stream" : "table", saved);
 		return DDB_EXIT_USAGE;
 	}
-	log_err("%s is of another server, or its stream has ended, and there is a new one.  `ddb tail %s --state %s` "
-	        "prints what is left of that stream; delete the file to follow the new stream",
+	log_err("%s belongs to another server, or its stream has ended and the table has a new one.  `ddb tail %s "
+	        "--state %s` prints what is left of that stream; delete the file to follow the new stream",
 	        name, saved, name);
 	return DDB_EXIT_WINDOW;
 }
@@ -287,7 +287,7 @@ static bool skip_lost(struct change_feed *s, struct shard *x)
 	if (!source_has_lost(&s->source, &next) ||
 	    (x->unread.place == SHARDS_AFTER && !is_before_number(x->unread.number, next.number)))
 		return false;
-	log_err("%s: the cluster has lost some changes of the stream; going on after SequenceNumber %s", s->d->table,
+	log_err("%s: the cluster has lost some changes of the stream; continuing after SequenceNumber %s", s->d->table,
 	        next.number);
 	x->unread = next;
 	s->skipped = true;

@@ -188,7 +188,8 @@ static void end_torn_line(struct tail *t, off_t size)
 	if (fd < 0)
 		return;
 	if (pread(fd, &last, 1, size - 1) == 1 && last != '\n') {
-		log_warn("the output ends with an incomplete line; skip that one, because its change comes again");
+		log_warn("the output ends with an incomplete line; ignore that line, because its change will be "
+		         "printed again");
 		buf_str(&t->d.out, "\n");
 	}
 	close(fd);

@@ -197,7 +197,7 @@ int create_run(int argc, char **argv)
 		opt_fail(&usage, "--all takes a file or a directory, and no table");
 	if ((from == NULL) == (o.key == NULL))
 		opt_fail(&usage, "%s",
-		         from == NULL ? "--key is missing, or a file that describes the table"
+		         from == NULL ? "no partition key given.  Example: ddb create orders --key id"
 		                      : "--key cannot be combined with a file that describes the table");
 	if (from != NULL && (o.sort != NULL || o.locals.n + o.globals.n > 0))
 		opt_fail(&usage, "%s cannot be combined with a file that describes the table",

@@ -117,7 +117,7 @@ static int wait_for_index(struct data *d, const char *name, bool gone)
 		if (gone ? !there : there && is_active(index))
 			break;
 		if (begun && !gone && !there) {
-			log_err("%s: somebody has dropped the index %s", d->table, name);
+			log_err("%s: another client has dropped the index %s", d->table, name);
 			code = DDB_EXIT_NEGATIVE;
 			break;
 		}
@@ -200,13 +200,13 @@ static int choose_type(const struct data *d, const struct types *t, char *type)
 	} else if (all > 0 && *type == 0) {
 		*type = only_type(t);
 		if (*type == 0) {
-			log_err("%s: %.*s; an index holds one type, S, N or B: say which, as in %s:%s", d->table,
+			log_err("%s: %.*s; an index key has one type, S, N or B: choose one, as in %s:%s", d->table,
 			        BYTES_ARG(counts), t->name, t->n > 0 ? "N" : "S");
 			code = DDB_EXIT_USAGE;
 		}
 	}
 	if (code == 0 && all > 0 && count_of(t, *type) < all)
-		log_warn("%s: %.*s; the index holds those with %c%s", d->table, BYTES_ARG(counts), *type,
+		log_warn("%s: %.*s; the index includes only items with type %c%s", d->table, BYTES_ARG(counts), *type,
 		         count_of(t, *type) == 0 ? ", and there are none" : "");
 	buf_fini(&counts);
 	return code;
@@ -241,7 +241,7 @@ static int find_types(struct data *d, struct spec *spec, bool is_key)
 		any |= looked[i].s + looked[i].n + looked[i].b > 0;
 	}
 	if (code == 0 && is_key && any && together == 0)
-		log_warn("%s: no item has all attributes of the index's key: it holds none yet", d->table);
+		log_warn("%s: no item has all attributes of the index's key, so the index starts empty", d->table);
 	return code;
 }
 
@@ -274,22 +274,23 @@ static int find_dimensions(struct data *d, const char *attribute, uint64_t *dime
 
 		put_no_vectors(&why, &t);
 		if (*dimensions == 0)
-			log_err("%s: %.*s: give its length with --dimensions for an empty index", d->table,
-			        BYTES_ARG(why));
+			log_err("%s: %.*s: to create an empty index, give the vector length with --dimensions",
+			        d->table, BYTES_ARG(why));
 		else
 			log_info("%s: %.*s: the index begins empty", d->table, BYTES_ARG(why));
 		buf_fini(&why);
 		return *dimensions == 0 ? DDB_EXIT_USAGE : 0;
 	}
 	if (*dimensions == 0 && t.shortest != t.longest) {
-		log_err("%s: %s has %zu to %zu elements; an index holds one length: say which with --dimensions",
+		log_err("%s: %s has %zu to %zu elements; all vectors of an index have one length: choose it with "
+		        "--dimensions",
 		        d->table, attribute, t.shortest, t.longest);
 		return DDB_EXIT_USAGE;
 	}
 	if (*dimensions == 0)
 		*dimensions = t.longest;
 	if (t.s + t.n + t.b > 0 || t.other > t.vectors || t.shortest != *dimensions || t.longest != *dimensions)
-		log_warn("%s: in some items %s is no list of %" PRIu64 " numbers; the index will not hold those",
+		log_warn("%s: in some items %s is not a list of %" PRIu64 " numbers; those items will not be indexed",
 		         d->table, attribute, *dimensions);
 	return 0;
 }

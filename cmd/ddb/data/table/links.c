@@ -157,9 +157,8 @@ void links_warn_of_earlier(const struct data *d, const char *region)
 	links_open(&l, d, client_region(d->client));
 	links_fetch(&l);
 	if (links_find(&l, region, &link) && json_member(link, "earlier", &flag))
-		log_warn("%s: region %s has programs from before format level 9, so writes that it takes during its "
-		         "removal may be lost; "
-		         "stop its clients, or upgrade a region before you remove it",
+		log_warn("%s: region %s has programs from before format level 9, so writes that it accepts during its "
+		         "removal may be lost; stop its clients, or upgrade a region before you remove it",
 		         d->table, region);
 	links_close(&l);
 }

@@ -334,7 +334,8 @@ static int lose_replica(const struct data *d, const char *region)
 
 static int refuse_own_region(const struct data *d, const char *region)
 {
-	log_err("%s: %s is the region that is asked; delete its replica with `ddb drop %s`, or ask another region",
+	log_err("%s: this command is connected to region %s; delete its replica with `ddb drop %s`, or connect to "
+	        "another region",
 	        d->table, region, d->table);
 	return DDB_EXIT_USAGE;
 }
@@ -429,7 +430,7 @@ int replica_run(int argc, char **argv)
 	int code;
 
 	if (keep && lost)
-		opt_fail(&usage, "--keep and --lost exclude each other");
+		opt_fail(&usage, "--keep cannot be combined with --lost");
 	code = data_open(&d, line.table);
 	if (code == 0 && removes && !keep && strcmp(region, client_region(d.client)) == 0)
 		code = refuse_own_region(&d, region);

@@ -65,7 +65,7 @@ void scaling_create(struct data *d, const struct template_table *of)
 	const char *hopeless = NULL; /* why no more is sent */
 
 	if (client_is_aws(d->client))
-		hopeless = "ddb sets no auto scaling at AWS";
+		hopeless = "ddb does not set up auto scaling at AWS";
 	for (size_t i = 0; i < of->targets_n; i++) {
 		const struct template_target *x = &of->targets[i];
 		bool registered;
@@ -80,7 +80,7 @@ void scaling_create(struct data *d, const struct template_table *of)
 		log_warn("%s: %s %s: %s%s%s", d->table, x->where, registered ? "gets no policy" : "is left out", a.type,
 		         a.type[0] != '\0' && a.message[0] != '\0' ? ": " : "", a.message);
 		if (a.status == 0 || a.status >= 500) /* each further call would take all its retries */
-			hopeless = "the server does not answer calls of auto scaling";
+			hopeless = "the server does not respond to auto scaling requests";
 	}
 	client_answer_fini(&a);
 }

@@ -100,8 +100,8 @@ static int await_warm(struct data *d, const char *index, struct signals *stop)
 			return code;
 	} while (wait_more(&w));
 	if (signals_asked(stop)) {
-		log_warn("%s: the splitting goes on; `ddb warm %s%s%s` shows its status", d->table, d->table,
-		         index != NULL ? " -i " : "", index != NULL ? index : "");
+		log_warn("%s: the partitions are still being split; `ddb warm %s%s%s` shows its status", d->table,
+		         d->table, index != NULL ? " -i " : "", index != NULL ? index : "");
 		return DDB_EXIT_NEGATIVE;
 	}
 	log_err("%s: the warm throughput is still not active after a day", d->table);

@@ -520,7 +520,7 @@ TEST(seeds_of_serverless_follow_its_categories_and_stages)
 	if (!sample(SAMPLES "seeds.yml", NULL, 4))
 		return;
 	CHECK_STR(summary(), "Parts=Parts Things=things-dev,test.json,./a.json,b.json,raw.json data/Kept=shop-dev-data =elsewhere");
-	CHECK_STR(text(&got.notes), "f: line 9: source is left out: a seed has no such member\n"
+	CHECK_STR(text(&got.notes), "f: line 9: source is left out: a seed has no such field\n"
 	                            "f: line 8: the seed large is left out; --parameter opt:seed=NAME,... chooses the seeds\n");
 	CHECK_STR(text(&got.v[1].notes), "f: line 9: the seed made.js is left out: JavaScript is not run; write its items as JSON\n");
 	CHECK(got.named.n == 6 && strcmp(got.named.v[5], "large.json") == 0);
