@@ -104,7 +104,7 @@ status_is() { # JQ-CONDITION
 	wait_for awk 'NR > 1 && $1 > 0 { n++ } END { exit n < 3 }' "$file"
 	pkill -KILL -P "$(<"$DDB_HOME/ddb.pid")"                 # the supervisor starts all of them again
 	run -0 ddb-canary check
-	assert_output --regexp 'ddb-canary: [0-9]+ items, and all are as new as what was acknowledged'
+	assert_output --regexp 'ddb-canary: [0-9]+ items checked; no acknowledged write was lost'
 	kill "$CANARY_PID"
 	wait "$CANARY_PID"
 
@@ -152,7 +152,7 @@ metric_is() { # NAME-AND-LABELS AWK-CONDITION
 	wait_for status_is "(.regions[0].healthy | not) and .regions[1].served >= $before.served + 12 and .failovers > 0"
 	kill -CONT "$router"
 	assert status_is ".hour.failed < $before.failed + 6"    # on a slow machine a few take longer than the canary waits
-	wait_for grep -q 'us-east-1 does not serve' "$TEMP/canary.log"
+	wait_for grep -q 'us-east-1 is unhealthy' "$TEMP/canary.log"
 	ddb region mend eu-west-1
 	run -0 ddb-canary check --zone paris                    # it waits for what the peer has served
 	wait_for status_is ".regions[0].served > $(status_is '.regions[0].served') + 3"

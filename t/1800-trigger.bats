@@ -44,7 +44,7 @@ setup_file() {
 	refuses 2 '--empty-answer needs --url' "$T" --empty-answer failure -- cat
 	refuses 2 'is not of the form' "$T" --url 127.0.0.1:1
 	refuses 2 'no such command in PATH' "$T" -- no-such-handler
-	refuses 2 'give its words apart, or put sh -c before it' "$T" -- 'jq .'
+	refuses 2 'pass each word as a separate argument, or put sh -c before it' "$T" -- 'jq .'
 	refuses 2 'need a file, and not -' "$T" --on-failure - -- cat
 	refuses 2 'that is the checkpoint' "$T" --checkpoint checkpoint --on-failure ./checkpoint -- cat
 	touch plain
@@ -129,7 +129,7 @@ setup_file() {
 	SERVER=$!
 	wait_for test -s port
 	assert_equal "$(calls)" 1
-	grep 'gave an empty answer for SequenceNumber .* --empty-answer failure' err
+	grep 'sent an empty response for SequenceNumber .* --empty-answer failure' err
 	assert_equal "$(calls --empty-answer failure)" 2
 	grep 'its answer is empty' err
 	assert_equal "$(calls --empty-answer success)" 1
@@ -325,7 +325,7 @@ setup_file() {
 	works --batch-window 5m --url "http://127.0.0.1:$port/2015-03-31/functions/f/invocations"
 	rm checkpoint failed-once
 	run -0 once --batch-window 5m --url "http://127.0.0.1:$port/"
-	assert_output --partial 'count only with --report-batch-item-failures'
+	assert_output --partial 'ignored without --report-batch-item-failures'
 }
 
 # bats test_tags=long

@@ -82,7 +82,7 @@ export OWN_CLUSTER=yes
 	rc=0
 	once -- cat >out 2>err || rc=$?
 	assert_equal "$rc" 8
-	grep -q 'may be LOST: the stream no longer has those that were next' err
+	grep -q 'may be LOST: the next records are no longer in the stream' err
 	has_delivered last
 }
 
@@ -103,7 +103,7 @@ export OWN_CLUSTER=yes
 	once -- true
 	cp checkpoint before
 	AWS_ACCESS_KEY_ID=second run -2 once -- cat
-	assert_output --partial 'If it is of another server, region or access key, give another --checkpoint'
+	assert_output --partial 'If it belongs to another server, region or access key, give another --checkpoint'
 	cmp checkpoint before
 }
 
@@ -122,6 +122,6 @@ export OWN_CLUSTER=yes
 		ddb up -d --any-key --replicas 1 --port "$DDB_PORT" 3>&-
 	done
 	assert_equal "$(ids <out)" 1,2
-	grep 'no longer has the stream .*starting anew' err
+	grep 'no longer has the stream .*starting over' err
 	run -1 grep LOST err
 }

@@ -197,7 +197,7 @@ encrypted_log() { # the same records as $WAL, in a home
 	run -9 ddb-wal verify "$TEMP/none"
 	assert_output --partial "No such file or directory"
 	run -9 ddb-wal verify "$WAL/.."
-	assert_output "ddb-wal: $WAL/..: no segments in it; a node keeps them in its directory \`wal\`"
+	assert_output "ddb-wal: $WAL/..: no segments found; a node keeps them in its directory \`wal\`"
 	run -2 ddb-wal verify
 	run -2 ddb-wal caat x
 	assert_output --partial "did you mean cat"

@@ -31,7 +31,7 @@ setup() {
 	basenc --base16 -d "$DDB_ROOT/t/golden/prune-clock-v9.txt" >"$clock" # it stands in the year 2020
 	ddb-archive prune --dry-run --trust-clock
 	run -0 ddb-archive prune --dry-run
-	assert_output --regexp 'the clock has leapt [0-9]{4} days ahead'
+	assert_output --regexp 'the clock has jumped [0-9]{4} days ahead'
 }
 
 @test "list: segments, snapshots and gaps" {
@@ -49,7 +49,7 @@ setup() {
 	assert_line --regexp '^plain +on '
 	run -1 --separate-stderr on_cluster ddb-archive status --quiet --max-lag 1ms
 	assert_empty "$output"
-	[[ $stderr =~ ^"ddb-archive: table plain: the archive lags by "[0-9]+" s, and 0 s are allowed"$ ]]
+	[[ $stderr =~ ^"ddb-archive: table plain: the archive lags by "[0-9]+" s, but --max-lag allows only 0 s"$ ]]
 	run -0 on_cluster ddb-archive status --quiet --max-lag 1h
 	assert_output ''
 }
@@ -170,7 +170,7 @@ names_key() { # TABLE
 	local before
 	before=$(objects)
 	run -0 ddb-archive prune --max-bytes 1
-	assert_output --regexp 'the archive has 0 MB, not 0: backups and the last hour are always kept$'
+	assert_output --regexp 'the archive takes 0 MB, over the limit of 0 MB: backups and the last hour are always kept$'
 	assert_equal "$(objects)" "$before"
 	run -0 ddb-archive prune --max-bytes 1G
 	assert_output ''

@@ -116,7 +116,7 @@ scratch_of() { # COMMAND...
 @test "archive keys: a count shows the bytes under each key, and a rewrite leaves only the first" {
 	cluster_start
 	run -2 ddb-archive key --rewrite
-	assert_output --partial 'archive.key; `ddb-archive key` makes it'
+	assert_output --partial 'archive.key; run `ddb-archive key` to create it'
 	refute has_metric ddb_archive_key
 	three_keys
 	assert_equal "$(states)" 'current old plain'
@@ -223,7 +223,7 @@ scratch_of() { # COMMAND...
 	ddb down
 	assert_equal "$(counted_sizes)" "$(stored_sizes)"
 	run -2 ddb-archive key --rewrite
-	assert_output --partial 'plain objects need a running cluster at format level 9'
+	assert_output --partial 'encrypting plain objects requires a running cluster at format level 9'
 	cluster_start
 	ddb-archive key --rewrite
 	assert_equal "$(objects -path '*/t/*/g/*' | sort)" "$before"
@@ -498,7 +498,7 @@ status_says() { # TEXT
 	ddb-archive key "${repo[@]}"
 	fake_does 'versions locked'
 	run -3 ddb-archive key --rewrite "${repo[@]}"
-	assert_output --partial 'the bucket refuses to delete old versions'
+	assert_output --partial 'the bucket rejected the deletion of old versions'
 }
 
 # bats test_tags=long

@@ -168,7 +168,7 @@ count() { # TABLE
 	between=$(date +%s%6N)
 	wait_for collected
 	run -0 ddb-archive push tab
-	assert_output --partial 'no log has the slots from'
+	assert_output --partial "are no longer in any node's log"
 	run -0 ddb-archive restore tab --print --to-time "$before"
 	assert_output '{"pk":{"S":"first"}}'
 	run -8 ddb-archive restore tab --print --to-time "$between"

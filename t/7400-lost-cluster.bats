@@ -86,7 +86,7 @@ is_archived() { # TABLE TIME
 	ddb drop kept --yes
 	find "$TEMP/archive" -path '*/snap/*' -name '00000000*' -type f | sort | tail -n 1 | xargs rm
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --to-time "$before" kept notes people
-	assert_output --partial 'table notes is left out: this cluster has one of that name'
+	assert_output --partial 'table notes is left out: this cluster already has a table of that name'
 	assert_line --regexp '^kept +not followed .* left out'
 	assert_equal "$(ddb scan people --consistent | jq -r .id | sort | xargs)" "1 2 3 4 5"
 }

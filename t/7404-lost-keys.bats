@@ -42,8 +42,8 @@ lose_cluster() {
 
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --to-time "$before"
 	assert_line --partial 'recovered 2 users, 1 role and 0 keys'
-	assert_line --partial "left out 2 keys, for lack of the lost cluster's access.key"
-	assert_line --partial 'only logged what its policies refuse'
+	assert_line --partial "left out 2 keys, because recovering keys requires the lost cluster's access.key"
+	assert_line --partial 'only logged the requests that its policies deny'
 	assert_equal "$(ddb role show deploy --json)" "$roles"
 	assert_equal "$(ddb policy mode)" log
 	ddb policy mode enforce

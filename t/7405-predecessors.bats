@@ -188,7 +188,7 @@ first_life() {
 	new_cluster b
 	before=$(find "$TEMP/repo/$OLD" -type f | sort)
 	run -0 ddb-archive prune --keep-within 1ms
-	assert_output --partial "the archive of cluster $OLD is only read"
+	assert_output --partial "the archive of cluster $OLD is read-only for this cluster"
 	assert_equal "$(find "$TEMP/repo/$OLD" -type f | sort)" "$before"
 }
 
@@ -248,7 +248,7 @@ first_life() {
 	assert_line --regexp "$OLD: last archived 20[-0-9T:]+Z\$"
 	assert_line --regexp "$new: last archived 20[-0-9T:]+Z; successor of $OLD\$"
 	run -0 ddb-archive recover --dry-run --cluster "$OLD"
-	assert_output --partial "has a successor, whose writes it lacks; unless that is a rehearsal, a clone or an abandoned attempt, give --cluster $new"
+	assert_output --partial "has a successor, whose writes are not in this archive; unless the successor is a rehearsal, a clone or an abandoned attempt, give --cluster $new"
 	run -0 --separate-stderr ddb-archive recover --cluster "$new"
 	assert_equal "$stderr / $(ids notes)" ' / 2 3'
 }

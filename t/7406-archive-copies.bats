@@ -120,7 +120,7 @@ column() { # FIELD
 	planned=$(column time)
 	recover_copy 3
 	assert_regex "$stderr" 'table west: the archive [0-9a-f]+ is incomplete'
-	assert_regex "$stderr" 'intact tables go back .*1 in all, 0 with a later backup.* give --apart'
+	assert_regex "$stderr" 'intact tables are also restored .*1 in all, 0 with a later backup.* give --apart'
 	assert_equal "$(column result)" 'recovered in part,recovered in part'
 	assert_equal "$(column time) $(column source)" "$planned common time,common time"
 	assert_equal "${planned%,*}" "${planned#*,}"

@@ -102,7 +102,7 @@ cold_copy() {
 	assert_output --partial 'still runs'
 	run -2 on drill ddb-archive take-over
 	run -1 on real ddb-archive take-over --cluster "$(sed -n 's/^cluster //p' "$TEMP/drill/cluster")"
-	assert_output --partial 'no predecessor'
+	assert_output --partial 'not a predecessor'
 
 	on drill ddb-archive key
 	on real ddb-archive snapshot notes # it needs no key for that

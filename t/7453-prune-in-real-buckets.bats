@@ -112,7 +112,7 @@ seaweedfs_is_full() { # true|false
 	fake_is no-delete
 	bucket_forget
 	run -5 ddb-archive prune --keep-within 1ms
-	assert_output --regexp '[0-9]+ objects with [0-9]+K are not needed, but cannot be deleted .*AccessDenied.* with a key that may delete'
+	assert_output --regexp '[0-9]+ objects with [0-9]+K are not needed, but cannot be deleted .*AccessDenied.* with credentials that are allowed to delete'
 	assert_equal "$(bucket_count '^DELETE .*/t/')" 1
 	bucket_forget
 	run -0 routine_prune --keep-within 1ms

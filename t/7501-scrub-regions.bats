@@ -103,7 +103,7 @@ rows() { # REGION
 	run -2 scrub --repair --trust $A --trust $B
 	run -1 ddb get notes 1
 	run -0 scrub --repair --trust $A
-	assert_line --partial "1 of these repairs deleted an item, because region $A lacks it"
+	assert_line --partial "1 of these repairs deleted an item, because region $A does not have it"
 	run -1 ddb --region $B get notes 1
 	assert_no_output findings
 }
@@ -116,7 +116,7 @@ rows() { # REGION
 	plant $A x one
 	ddb-relay pull notes | sed 's/"one"/"other"/' | ddb-relay push --region $B
 	run -1 scrub --repair
-	assert_line --partial 'cannot choose between two items with one version'
+	assert_line --partial 'cannot choose between two different items with the same version'
 	assert_equal "$(findings)" "x conflict $B"
 	ddb put notes '{"id": "x", "v": "right"}'
 	run -0 scrub
@@ -131,7 +131,7 @@ rows() { # REGION
 	seq 2000 | jq -c --arg time "$(date -u +%FT%TZ)" '{table: "notes", item: {id: {S: "n\(.)"}}, version: {$time, region: 1}}' |
 		ddb-relay push --region $B
 	run -1 scrub
-	assert_line --partial 'only the first are findings'
+	assert_line --partial 'only the first ones are recorded as findings'
 	assert_equal "$(ddb-scrub findings | wc -l)" "$(ddb-scrub status --level regions --json | jq '64 * .parts')"
 	run -0 scrub --repair
 	assert_line --partial 'differences are repaired'

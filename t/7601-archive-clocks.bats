@@ -213,7 +213,7 @@ system_backups() {
 	run -0 ddb-archive prune --dry-run --trust-clock
 	assert_output --partial 'would be deleted'
 	run -0 ddb-archive prune
-	assert_output --partial 'the clock has leapt 50 days ahead'
+	assert_output --partial 'the clock has jumped 50 days ahead'
 	echo damaged >"$DDB_HOME/archive-state/clock"
 	ddb-archive prune
 	clock_set all 0
@@ -231,7 +231,7 @@ system_backups() {
 	ddb-archive prune --trust-clock
 	assert_equal "$(system_backups)" 0
 	run -0 ddb-archive prune
-	refute_output --partial leapt
+	refute_output --partial jumped
 }
 
 status_says() { # TEXT

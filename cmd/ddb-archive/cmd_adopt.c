@@ -96,7 +96,8 @@ static int need_predecessor(struct archive *a, const char *id)
 		code = clusters_need_other(&view);
 	if (code != 0 || link.id[0] != '\0')
 		return code;
-	log_err("cluster %s is no predecessor of this one; `ddb status` names those, and `ddb-archive adopt` adds one",
+	log_err("cluster %s is not a predecessor of this one; `ddb status` lists the predecessors, and `ddb-archive "
+	        "adopt` adds one",
 	        id);
 	return DDB_EXIT_NEGATIVE;
 }
@@ -112,7 +113,7 @@ static int take_over(struct archive *a, const char *id, bool force)
 	if (code != 0)
 		return code;
 	if (is_own && rivals == 0) {
-		log_info("the archive %s is this cluster's, and nobody disputes that", id);
+		log_info("the archive %s already belongs to this cluster, and no other cluster claims it", id);
 	} else {
 		char *event = mem_fmt("this cluster has taken over the archive %s, and prunes it from now on", id);
 
@@ -145,7 +146,7 @@ int cmd_take_over(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	clusters_check_id(&usage, cluster);
 	if (cluster == NULL)
-		opt_fail(&usage, "give --cluster ID; `ddb status` shows the whole command if there is a need for it");
+		opt_fail(&usage, "give --cluster ID; if a take-over is needed, `ddb status` shows the full command");
 	code = timeline_enter(&a, &o);
 	if (code == 0 && !control_plane_is_up(&a))
 		code = home_say_away(a.home);

@@ -66,8 +66,8 @@ static int compare(struct drill *d, const struct inventory *i, const struct pitr
 		code = naive_restore_tally(&d->a, i, p, d->time, &d->secret, &wanted);
 	timestamp_print(&when, d->time);
 	if (code == 0 && memcmp(&wanted, &d->restored, sizeof wanted) != 0) {
-		log_err("drill: table %s as of %.*s: a restore gives %" PRIu64 " items, the log %" PRIu64
-		        "%s (--seed %" PRIu64 ")",
+		log_err("drill: table %s as of %.*s: a restore gives %" PRIu64
+		        " items, but replaying the log gives %" PRIu64 "%s (--seed %" PRIu64 ")",
 		        i->name, BYTES_ARG(when), d->restored.items, wanted.items,
 		        wanted.items == d->restored.items ? " others" : "", d->seed);
 		code = DDB_EXIT_NEGATIVE;

@@ -139,7 +139,7 @@ int cmd_export(int argc, char **argv)
 
 	cmd_record_id(&usage, wanted, id);
 	if (wanted == NULL && (i == argc || q.bucket == NULL))
-		opt_fail(&usage, "a table and --bucket are needed");
+		opt_fail(&usage, "a table and --bucket are required");
 	if (q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix)))
 		opt_fail(&usage, "--prefix must be UTF-8");
 	q.table = argv[i];

@@ -125,14 +125,14 @@ int cmd_import(int argc, char **argv)
 	whole = q.bucket != NULL && q.definition != NULL;
 	cmd_record_id(&usage, wanted, id);
 	if (wanted == NULL && !whole)
-		opt_fail(&usage, "--bucket and --table are needed");
+		opt_fail(&usage, "--bucket and --table are required");
 	if ((q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix))) ||
 	    (q.headers != NULL && !bytes_utf8(bytes_str(q.headers))))
 		opt_fail(&usage, "--prefix and --header must be UTF-8");
 	if (q.delimiter != NULL && strcmp(q.delimiter, "tab") == 0)
 		q.delimiter = "\t";
 	if (q.delimiter != NULL && (strlen(q.delimiter) != 1 || strchr(DELIMITERS, q.delimiter[0]) == NULL))
-		opt_fail(&usage, "--delimiter %s: it must be one of , ; : | a blank, or tab", q.delimiter);
+		opt_fail(&usage, "--delimiter %s: it must be one of , ; : | a space, or tab", q.delimiter);
 	code = timeline_enter(&a, &o);
 	if (code == 0 && whole && !job_state_exists(&a, IMPORT_KIND, id))
 		code = create_import_record(&a, &q, id);

@@ -96,8 +96,8 @@ static void warn_of_other_keys(const struct key_command *k)
 	bool announced;
 
 	if (repo_is_announced(k->a.repo, &announced) == REPO_OK && announced)
-		log_warn("the repository has encrypted objects already, which the new key does not open; if they are "
-		         "this cluster's, add their keys with `ddb-archive key --add FILE`");
+		log_warn("the repository already contains encrypted objects, which the new key cannot decrypt; if they "
+		         "are this cluster's, add their keys with `ddb-archive key --add FILE`");
 }
 
 /* Any commit encrypts a plain manifest.  One that this host cannot read does not keep it from adding keys. */
@@ -140,8 +140,8 @@ static int announce_key(const struct key_command *k, bool is_first)
 		if (k->o.key_file == NULL && home_has(a.home, SETTINGS_COPY_DIR SETTINGS_COPY_KIT))
 			log_warn("the recovery kit needs this key; run `ddb kit save FILE` now");
 		else if (home_has(a.home, HOST_KEYS_FILE) && is_in_home(k->path, a.home))
-			log_warn("a copy of that file opens only with the host key; `ddb encrypt cat` prints a "
-			         "plain one");
+			log_warn("that file is encrypted with the host key; `ddb encrypt cat` prints an unencrypted "
+			         "copy");
 	}
 	timeline_close(&a);
 	buf_fini(&line);
@@ -220,7 +220,7 @@ static int check_rewritten(const struct key_command *k, const struct key_usage *
 
 		if (!repo_has_key(k->a.repo, e->key)) {
 			log_err("objects are encrypted with the key " KEYRING_ID
-			        ", which %s lacks; add it with --add FILE",
+			        ", which is missing from %s; add it with --add FILE",
 			        e->key, k->path);
 			return DDB_EXIT_REFUSED;
 		}
@@ -228,8 +228,8 @@ static int check_rewritten(const struct key_command *k, const struct key_usage *
 			code = DDB_EXIT_INCOMPLETE;
 	}
 	if (code != 0)
-		log_err("some objects are still plain or under an old key; if they were written meanwhile, run this "
-		        "again");
+		log_err("some objects are still unencrypted or use an old key; if they were written during the "
+		        "rewrite, run this command again");
 	return code;
 }
 
@@ -248,7 +248,7 @@ static int remove_key(struct key_command *k, const struct key_usage *u)
 		why = "the manifest cannot be read, so it is unknown which predecessors may need the key; see `ddb "
 		      "status`";
 	else if (key_usage_is_in_doubt(&k->a))
-		why = "the archive has vanished or was replaced, and may need the key when it is put back; see `ddb "
+		why = "the archive has vanished or was replaced, and may need the key when it is restored; see `ddb "
 		      "status`";
 	else if (key_tally_has(&u->tally, k->remove))
 		why = "the key file has just changed, so a write may still use it; try again in two minutes";
@@ -304,8 +304,8 @@ static void warn_of_kits(const struct key_command *k)
 		         repo_key(k->a.repo));
 	if (k->o.key_file == NULL && home_has(k->a.home, SETTINGS_COPY_DIR SETTINGS_COPY_KIT) &&
 	    (spawn_run(&check, KIT_CHECK_MS, NULL, &status) != 0 || status != 0))
-		log_warn("the last recovery kit is not current; if it lacks this key, no backup can be recovered with "
-		         "it after the rewrite; run `ddb kit save FILE` now");
+		log_warn("the last recovery kit is not current; if this key is missing from it, no backup can be "
+		         "recovered with it after the rewrite; run `ddb kit save FILE` now");
 	free(program);
 }
 
@@ -316,7 +316,7 @@ static int go_through_objects(struct key_command *k)
 	int code;
 
 	if (k->rewrite && repo_key(k->a.repo) == KEYRING_NONE) {
-		log_err("there is no %s; `ddb-archive key` makes it", k->path);
+		log_err("there is no %s; run `ddb-archive key` to create it", k->path);
 		return DDB_EXIT_USAGE;
 	}
 	if (k->rewrite)

@@ -42,8 +42,8 @@ static int read_access(struct recover *r, const char *attempted)
 	int code = access_object_get(&r->old, &r->access);
 
 	if (code == 0 && r->copy.is_behind && r->access.version < r->copy.access) {
-		log_err("the users, roles and keys are left out: the copy lacks their latest version, which may have "
-		        "revoked some");
+		log_err("the users, roles and keys are left out: their latest version, which may have revoked some of "
+		        "them, is missing from this copy of the archive");
 		access_object_fini(&r->access);
 	} else if (code == 0 && r->access.version == 0 && attempted[0] != '\0' && !r->copy.is_behind) {
 		struct archive older = predecessor_view(&r->old, attempted);
@@ -96,7 +96,8 @@ static int check_time(struct recover *r, const struct recover_plan_table *s)
 		        "latest time",
 		        BYTES_ARG(end));
 	else
-		log_err("a gap may have taken a part of a transaction across tables; give --to-time %.*s, or --apart",
+		log_err("part of a transaction across tables may be missing because of a gap in the archive; give "
+		        "--to-time %.*s, or --apart",
 		        BYTES_ARG(end));
 	buf_fini(&end);
 	return DDB_EXIT_WINDOW;
@@ -113,7 +114,7 @@ static void warn_of_intact_tables(const struct recover_plan *p)
 			with_backups += recover_plan_backup(s, s->wanted) > s->time;
 		}
 	if (tables > 0)
-		log_err("intact tables go back to the earlier time, too, so that transactions across tables stay "
+		log_err("intact tables are also restored to the earlier time, so that transactions across tables stay "
 		        "atomic (%zu in all, %zu with a later backup); to keep their later writes, give --apart, after "
 		        "dropping any that are already recovered",
 		        tables, with_backups);
@@ -148,8 +149,8 @@ static int make_plan(struct recover *r)
 /* The tables matter more than the links, so a failure is only a warning. */
 static void warn_unlinked(struct recover *r)
 {
-	log_warn("this cluster lacks the backups and earlier times of the lost one; when %s, run: ddb-archive adopt "
-	         "--cluster %s",
+	log_warn("the lost cluster's backups and earlier restore times are not available here yet; when %s, run: "
+	         "ddb-archive adopt --cluster %s",
 	         r->copy.base > 0 ? "the copy is complete"
 	                          : "its own archive can be written, and `ddb-archive probe` succeeds",
 	         r->old.id);
@@ -225,7 +226,7 @@ static const char *recover_table(struct recover *r, struct recover_plan_table *s
 	} else if (control_plane_table(&r->old, s->as, 0) == CONTROL_PLANE_PRESENT) {
 		if (r->plan.names_n == 0 && strcmp(s->as, CANARIES_TABLE) == 0)
 			return leave_out(s, "not needed");
-		log_err("table %s is left out: this cluster has one of that name", s->as);
+		log_err("table %s is left out: this cluster already has a table of that name", s->as);
 	} else if (s->how == RECOVER_PLAN_PEERS) {
 		if (restore_one(r, s) == 0)
 			return r->dry ? "planned" : "filling";
@@ -237,7 +238,7 @@ static const char *recover_table(struct recover *r, struct recover_plan_table *s
 		       recover_plan_fall_back(s))
 			is_whole = false;
 		if (code == 0 && s->partial)
-			log_err("table %s was a new replica that was still being filled, so it may lack items",
+			log_err("table %s was a new replica that was still being filled, so items may be missing",
 			        s->name);
 		r->plan.incomplete |= !is_whole || s->partial;
 		if (code == 0)
@@ -256,15 +257,16 @@ static void warn_of_time(const struct recover *r, const struct recover_plan_tabl
 	if (s->time == 0)
 		return;
 	if (s->time < r->plan.time && r->plan.time < s->coverage.time && !s->is_cut)
-		log_warn("table %s: that time lies in a gap of its archive, so an earlier one is taken", s->name);
+		log_warn("table %s: that time lies in a gap of its archive, so an earlier time is used", s->name);
 	if (strcmp(s->cluster, r->old.id) != 0)
-		log_warn("table %s: the lost cluster %s%s, so it comes from the archive of cluster %s, and lacks all "
+		log_warn("table %s: the lost cluster %s%s, so it comes from the archive of cluster %s, without any "
 		         "later writes",
 		         s->name, s->is_cut ? "has left no complete state of it" : "never archived it",
 		         r->plan.time > 0 ? " by that time" : "", s->cluster);
 	if (s->recovery && s->coverage.dropped == 0 && !s->earlier && s->common != UINT64_MAX &&
 	    s->how != RECOVER_PLAN_COMMON_TIME && !r->plan.apart)
-		log_warn("table %s does not have the common time, so its transactions with other tables may be torn",
+		log_warn("table %s cannot be restored to the same time as the other tables, so transactions across "
+		         "tables may be restored only in part",
 		         s->name);
 }
 

@@ -240,7 +240,8 @@ int cmd_restore(int argc, char **argv)
 	if ((as != NULL) + print + fill != 1)
 		opt_fail(&usage, "give either --as or --print");
 	if (as != NULL && !namespace_name_ok(bytes_str(as)))
-		opt_fail(&usage, "--as %s: the name of a table has 3 to 255 letters, digits, and the signs _ . -", as);
+		opt_fail(&usage,
+		         "--as %s: a table name must consist of 3 to 255 letters, digits, or the characters _ . -", as);
 	if (text != NULL)
 		r.time = cmd_time(&usage, "--to-time", text, clock_wall_us());
 	if (text != NULL && r.time == 0)

@@ -163,10 +163,10 @@ static int check_lag(const struct status *s)
 		if (!r->recovery || lag_us(s, r) <= s->max_lag_ms * 1000)
 			continue;
 		if (r->restorable_time == 0)
-			log_err("table %s: it has point-in-time recovery, and nothing is archived", r->name);
+			log_err("table %s: point-in-time recovery is enabled, but nothing is archived", r->name);
 		else
-			log_err("table %s: the archive lags by %" PRIu64 " s, and %" PRIu64 " s are allowed", r->name,
-			        lag_us(s, r) / 1000000, s->max_lag_ms / 1000);
+			log_err("table %s: the archive lags by %" PRIu64 " s, but --max-lag allows only %" PRIu64 " s",
+			        r->name, lag_us(s, r) / 1000000, s->max_lag_ms / 1000);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	return code;

@@ -36,7 +36,7 @@ static int add_item(void *arg, struct bytes item)
 
 	buf_clear(&s->key);
 	if (key_of_item(&s->key, s->keys, &s->pitr.table.key, item, &part) != KEY_OK) {
-		log_err("an archived item lacks the key of its table");
+		log_err("an archived item is missing its table's primary key");
 		return DDB_EXIT_NEGATIVE;
 	}
 	number = digest_bucket_of(s->range, buf_view(&s->key));
@@ -162,7 +162,7 @@ int cmd_sums(int argc, char **argv)
 	if (partition == 0 || time == 0)
 		opt_fail(&usage, "give --partition and --time");
 	if (!parse_key(low, first, &from) || !parse_key(high, last, &until))
-		opt_fail(&usage, "--low and --high are hexadecimal");
+		opt_fail(&usage, "--low and --high must be hexadecimal");
 	s->range = digest_range(from, until);
 	s->keys = key_hasher_new();
 	s->sums = digest_hasher_new();

@@ -197,7 +197,7 @@ int cmd_verify(int argc, char **argv)
 	if (quick + full + sums + (sample != NULL) > 1)
 		opt_fail(&usage, "give one of --quick, --sample, --full and --checksums");
 	if (sums && i < argc)
-		opt_fail(&usage, "--checksums is for all tables");
+		opt_fail(&usage, "--checksums always checks all tables; leave out the table name");
 	if (sample != NULL && !read_sample(sample, &v.search.share))
 		opt_fail(&usage, "--sample: \"%s\" is not N/M, such as 1/30", sample);
 	clusters_check_id(&usage, cluster);

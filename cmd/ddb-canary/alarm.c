@@ -23,7 +23,7 @@ static void *run_command(void *arg)
 	int status;
 
 	if (spawn_run(&o, WAIT_FOREVER, NULL, &status) != 0 || status != 0)
-		log_err("the command of --alarm failed: %s", t->command);
+		log_err("the --alarm command failed: %s", t->command);
 	buf_fini(&t->text);
 	free(t->command);
 	free(t);

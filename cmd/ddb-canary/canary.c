@@ -276,9 +276,10 @@ static void log_health(struct canary *c, const struct failover *f)
 		bool unhealthy = !failover_is_healthy(f, r);
 
 		if (unhealthy && !c->said_unhealthy[r])
-			log_warn("%s does not serve; requests go to the other regions first", c->o.regions->v[r].name);
+			log_warn("region %s is unhealthy; requests go to the other regions first",
+			         c->o.regions->v[r].name);
 		if (!unhealthy && c->said_unhealthy[r])
-			log_info("%s serves again", c->o.regions->v[r].name);
+			log_info("region %s is healthy again", c->o.regions->v[r].name);
 		c->said_unhealthy[r] = unhealthy;
 	}
 }

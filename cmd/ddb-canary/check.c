@@ -168,7 +168,7 @@ static int print_result(struct check *c, int code)
 	if (code == 0 && c->lost > 0)
 		log_err("%u of %u items are older than what was acknowledged: writes were lost", c->lost, c->items);
 	else if (code == 0)
-		log_info("%u items, and all are as new as what was acknowledged", c->items);
+		log_info("%u items checked; no acknowledged write was lost", c->items);
 	if (code != 0)
 		return code;
 	return written != 0 ? written : c->lost > 0 ? DDB_EXIT_NEGATIVE : DDB_EXIT_DONE;

@@ -22,7 +22,8 @@ static bool is_listed(const struct regions *r, const char *name)
 static struct regions_one *add(struct regions *r, const char *name, const char *profile, struct buf *why)
 {
 	if (r->n == FAILOVER_REGIONS_MAX) {
-		buf_fmt(why, "a canary asks at most %d regions; choose some with --failover", FAILOVER_REGIONS_MAX);
+		buf_fmt(why, "a canary can probe at most %d regions; choose some with --failover",
+		        FAILOVER_REGIONS_MAX);
 		return NULL;
 	}
 	r->v[r->n] = (struct regions_one){ .name = mem_str(name), .profile = mem_str_or_null(profile) };
@@ -61,13 +62,15 @@ static bool add_other(struct regions *r, const char *option, const char *profile
 	if (!cluster_is_name(name))
 		buf_fmt(why, "--failover: \"%s\" is not of the form REGION or REGION=URL", option);
 	else if (is_listed(r, name))
-		buf_fmt(why, "--failover: the canary asks %s already", name);
+		buf_fmt(why, "--failover: the canary already probes %s", name);
 	else if (urls != NULL)
 		good = add_urls(r, name, urls, profile, why);
 	else if (peer != NULL)
 		good = add_peer(r, peer, profile, why);
 	else
-		buf_fmt(why, "--failover: %s is no peer of this cluster; name its router, as in %s=URL", name, name);
+		buf_fmt(why,
+		        "--failover: %s is not a remote region of this cluster; give its router's URL, as in %s=URL",
+		        name, name);
 	free(name);
 	return good;
 }
@@ -87,7 +90,7 @@ bool regions_init(struct regions *r, const struct regions_options *o, const stru
 	for (size_t i = 0; good && i < o->others.n; i++)
 		good = add_other(r, o->others.v[i], o->profile, cluster, why);
 	if (good && o->peers && cluster->peers_n == 0) {
-		buf_str(why, "--peers: this cluster has none; `ddb region add` adds one");
+		buf_str(why, "--peers: this cluster has no remote regions; `ddb region add` adds one");
 		return false;
 	}
 	for (size_t i = 0; good && o->peers && i < cluster->peers_n; i++)

@@ -83,6 +83,6 @@ int child_run(struct scrub *s, const char *const *args, const struct child *c)
 		return DDB_EXIT_INCOMPLETE;
 	if (WIFEXITED(p.status))
 		return WEXITSTATUS(p.status);
-	log_err("%s died of signal %d", args[0], WTERMSIG(p.status));
+	log_err("%s was killed by signal %d", args[0], WTERMSIG(p.status));
 	return DDB_EXIT_IO;
 }

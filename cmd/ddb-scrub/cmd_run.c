@@ -196,7 +196,7 @@ static int check_trusted(const struct cluster *c, const char *region)
 {
 	if (bytes_is(bytes_str(region), c->region) || cluster_peer(c, region) != NULL)
 		return 0;
-	log_err("--trust: %s is neither this region nor a peer; see `ddb region list`", region);
+	log_err("--trust: %s is neither this region nor a remote region; see `ddb region list`", region);
 	return DDB_EXIT_USAGE;
 }
 

@@ -156,11 +156,11 @@ static int check_partition(struct checking *k)
 	if (code == 0 && nbefore > 0) {
 		for (size_t i = 0; i < nbefore; i++)
 			before[i] = k->finding[i];
-		log_info("%s: copies differ; checking at a second barrier", k->scope);
+		log_info("%s: copies differ; comparing them again to confirm", k->scope);
 		code = compare_once(k);
 		k->n = judge_confirm(k->finding, k->n, before, nbefore);
 		if (code == 0 && k->n == 0)
-			log_warn("%s: copies differed at one barrier, and not at the next", k->scope);
+			log_warn("%s: copies differed in the first comparison, but not in the second", k->scope);
 	}
 	if (code == 0)
 		code = explain(k);

@@ -101,7 +101,7 @@ static void say_refused(const struct region_set *r, size_t i, enum msg_row_outco
 		[MSG_ROW_AHEAD] = "the version is too far ahead of its clocks",
 	};
 
-	log_err("table %s: region %s has not taken a repair: %s", r->replica[0].name, r->name[i],
+	log_err("table %s: region %s did not apply a repair: %s", r->replica[0].name, r->name[i],
 	        why[outcome < ARRAY_LEN(why) ? outcome : MSG_ROW_APPLIED]);
 }
 
@@ -187,8 +187,8 @@ static int settle(struct region_keys *k, const struct difference *d)
 	if (repairs)
 		code = d->remedy == REMEDY_DELETE ? delete_everywhere(k->set, d, &done) : repair(k, d, &done);
 	else if (k->repair && records && d->verdict == JUDGE_CONFLICT)
-		log_err("table %s: --repair cannot choose between two items with one version; put the right one in any "
-		        "region",
+		log_err("table %s: --repair cannot choose between two different items with the same version; write the "
+		        "correct item in any region",
 		        f.table);
 	if (done)
 		finding_close(k->set->s, &f);

@@ -148,17 +148,17 @@ static void report(const struct region_checking *c, const struct unit *u, int co
 		         k->repaired == 1 ? " is" : "s are");
 	if (k->deleted > 0)
 		log_warn("table %s, partition %" PRIu64
-		         ": %zu of these repairs deleted an item, because region %s lacks it",
+		         ": %zu of these repairs deleted an item, because region %s does not have it",
 		         u->table, u->group, k->deleted, k->trusted);
 	if (k->doubtful > 0)
-		log_err("table %s, partition %" PRIu64 ": --repair cannot know whether %zu item%s deleted or lost, "
-		        "because the tombstones of that time are gone; "
-		        "see `ddb-scrub findings`, and name the table's region that is right with --trust REGION; "
-		        "the items that it lacks are then deleted",
+		log_err("table %s, partition %" PRIu64
+		        ": --repair cannot know whether %zu item%s deleted or lost, because the tombstones of that "
+		        "time are gone; see `ddb-scrub findings`, and name the region whose data is correct with "
+		        "--trust REGION; items missing from that region are then deleted",
 		        u->table, u->group, k->doubtful, k->doubtful == 1 ? " was" : "s were");
 	if (k->open > JUDGE_FINDINGS_MAX)
 		log_err("table %s, partition %" PRIu64
-		        ": there are %zu differences or more; only the first are findings",
+		        ": there are %zu differences or more; only the first ones are recorded as findings",
 		        u->table, u->group, k->open);
 	if (code == DDB_EXIT_UNAVAILABLE)
 		log_warn("table %s is not verified against its other regions: %s", u->table, c->set.why);

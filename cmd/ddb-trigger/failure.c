@@ -137,7 +137,7 @@ int failure_check(const char *path, const char *checkpoint)
 		return code;
 	if (is_new)
 		unlink(checkpoint);
-	log_err("--on-failure %s: that is the checkpoint; give another file", path);
+	log_err("--on-failure %s: that is the checkpoint file; give another file", path);
 	return DDB_EXIT_USAGE;
 }
 

@@ -25,7 +25,8 @@ static void follow_next(struct lister *l, char *arn)
 {
 	struct trigger *t = l->t;
 
-	log_warn("following the new stream %s; what changed while %s had no stream is not delivered", arn, t->o->table);
+	log_warn("following the new stream %s; changes made while %s had no stream are not delivered", arn,
+	         t->o->table);
 	pthread_mutex_lock(&t->mutex);
 	shards_clear(&t->shards);
 	t->shards.arn = arn;
@@ -88,7 +89,8 @@ static void use_listing(struct lister *l, char *next)
 		         waits ? "; waiting for a new one" : "");
 	l->said_ended |= ended;
 	if (ended && l->denied && !t->o->once) {
-		log_err("%s: the key may call neither ListStreams nor DescribeTable, so no new stream can be found",
+		log_err("%s: the access key is allowed to call neither ListStreams nor DescribeTable, so no new stream "
+		        "can be found",
 		        t->o->table);
 		trigger_stop(t, DDB_EXIT_REFUSED);
 	}

@@ -49,7 +49,9 @@ static int await_commands(int fd, const char *path, uint64_t wait_ms)
 	while (wait_more(&w))
 		if (set_lock(fd, COMMANDS_BYTE, F_WRLCK) == 0)
 			return 0;
-	log_err("they are still running; end them (`fuser %s` lists them), or delete that file", path);
+	log_err("commands of a killed ddb-trigger are still running; stop them (`fuser %s` lists them), or delete that "
+	        "file",
+	        path);
 	return DDB_EXIT_BUSY;
 }
 

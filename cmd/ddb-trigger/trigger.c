@@ -209,8 +209,8 @@ static int find_stream(struct trigger *t, struct client_stream_listing *l)
 	} else if (!source_find(&t->source, o->table, NULL, &t->shards.arn)) {
 		if (!source_is_denied(&t->source))
 			return source_failed(t);
-		log_err("%s: the key may call neither ListStreams nor DescribeTable; give the ARN of the stream "
-		        "instead of the table (%s)",
+		log_err("%s: the access key is allowed to call neither ListStreams nor DescribeTable; give the ARN of "
+		        "the stream instead of the table (%s)",
 		        o->table, t->source.why);
 		return t->source.code;
 	}
@@ -218,8 +218,8 @@ static int find_stream(struct trigger *t, struct client_stream_listing *l)
 		return source_failed(t);
 	/* A stream that has ended may be that of an earlier table with this name. */
 	if (t->shards.arn == NULL || (l->disabled && o->stream == NULL)) {
-		log_err("%s has no stream, or does not exist; `ddb tail %s --enable --once` gives a table a stream",
-		        o->table, o->table);
+		log_err("%s has no stream, or does not exist; `ddb tail %s --enable --once` enables a stream", o->table,
+		        o->table);
 		return DDB_EXIT_NEGATIVE;
 	}
 	return trigger_filter_fits(t, l) ? 0 : DDB_EXIT_USAGE;
@@ -274,13 +274,12 @@ static int leave_unknown_stream(struct trigger *t)
 	const struct client *c = t->source.client;
 
 	if (t->o->checkpoint != NULL) {
-		log_err("%s is for the stream %s, which %s does not have.  If it is of another server, region or "
-		        "access key, "
-		        "give another --checkpoint.  If the stream is gone, delete the file to start anew",
+		log_err("%s is for the stream %s, which %s does not have.  If it belongs to another server, region or "
+		        "access key, give another --checkpoint.  If the stream is gone, delete the file to start over",
 		        t->checkpoint, t->shards.arn, client_endpoint(c));
 		return DDB_EXIT_USAGE;
 	}
-	log_warn("%s no longer has the stream %s, so what was left of it is not delivered; starting anew",
+	log_warn("%s no longer has the stream %s, so its remaining records are not delivered; starting over",
 	         client_endpoint(c), t->shards.arn);
 	shards_clear(&t->shards);
 	return begin(t);
@@ -310,7 +309,7 @@ static int resume(struct trigger *t, struct bytes text)
 	log_info("resuming from the checkpoint %s%s", t->checkpoint,
 	         t->o->start == TRIGGER_TRIM_HORIZON ? "; TRIM_HORIZON applies only if you delete it" : "");
 	if (expired)
-		trigger_report_gap(t, "the checkpoint is older than the 24 hours for which a stream keeps them");
+		trigger_report_gap(t, "the checkpoint is older than the 24 hours for which a stream keeps its records");
 	return 0;
 }
 
@@ -466,7 +465,7 @@ bool trigger_filter_fits(struct trigger *t, const struct client_stream_listing *
 void trigger_report_gap(struct trigger *t, const char *why)
 {
 	metrics_add(&t->counts.gaps, 1);
-	log_err("changes of %s may be LOST: %s; compare what the function has made with the table", t->o->table, why);
+	log_err("changes of %s may be LOST: %s; compare the function's results with the table", t->o->table, why);
 }
 
 /* --- metrics */

@@ -43,8 +43,8 @@ static void read_failed(struct worker *w, struct shard *x)
 
 	metrics_add(&t->counts.read_errors, 1);
 	if (trimmed)
-		trigger_report_gap(t, "the stream no longer has those that were next; going on with the first that it "
-		                      "has after them");
+		trigger_report_gap(t, "the next records are no longer in the stream; continuing with the first "
+		                      "available record after them");
 	else
 		trigger_endure(t, &x->failing_ms, w->source.code, x->id, w->source.why);
 	pthread_mutex_lock(&t->mutex);
@@ -135,7 +135,8 @@ static void warn_of_answer(struct trigger *t, struct bytes answer, struct event_
 	t->warned_of_answer = true;
 	pthread_mutex_unlock(&t->mutex);
 	if (!warned)
-		log_warn("the function reports batchItemFailures, which count only with --report-batch-item-failures");
+		log_warn("the function reports batchItemFailures, which are ignored without "
+		         "--report-batch-item-failures");
 }
 
 /* A runtime of Lambda answers null for a function that returns nothing.  Other servers often have no body. */
@@ -149,8 +150,8 @@ static void warn_of_empty_answer(struct worker *w, struct event_batch b)
 	t->warned_of_empty = true;
 	pthread_mutex_unlock(&t->mutex);
 	if (speak)
-		log_warn("%s gave an empty answer for SequenceNumber %s to %s, which counts as success.  AWS SAM "
-		         "answers so after a timeout: give --empty-answer failure to repeat such calls, or success to "
+		log_warn("%s sent an empty response for SequenceNumber %s to %s, which is treated as success.  AWS SAM "
+		         "does this after a timeout: use --empty-answer failure to repeat such calls, or success to "
 		         "accept them",
 		         t->o->function.url, b.v[0]->sequence, b.v[b.n - 1]->sequence);
 }
@@ -214,7 +215,7 @@ static void give_up(struct trigger *t, struct task task, struct event_batch b, u
 		trigger_stop(t, code);
 		return;
 	}
-	log_err("gave up SequenceNumber %s to %s (batch size %zu), because of %s; %s%s", b.v[0]->sequence,
+	log_err("discarded SequenceNumber %s to %s (batch size %zu), because of %s; %s%s", b.v[0]->sequence,
 	        b.v[b.n - 1]->sequence, b.n, why != NULL ? "--max-retries" : "--max-record-age",
 	        path != NULL ? "the batch is in " : "--on-failure FILE would keep such batches",
 	        path != NULL ? path : "");

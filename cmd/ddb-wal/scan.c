@@ -84,7 +84,7 @@ static bool add_dir(struct scanner *s, const char *dir)
 	if (n < 0)
 		fail(dir, "open");
 	if (n == 0) {
-		log_err("%s: no segments in it; a node keeps them in its directory `wal`", dir);
+		log_err("%s: no segments found; a node keeps them in its directory `wal`", dir);
 		good = false;
 	}
 	for (int i = 0; i < n; i++) {

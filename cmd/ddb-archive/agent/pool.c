@@ -83,7 +83,7 @@ static bool add_thread(struct pool *p)
 	t->pool = p;
 	t->a = archive_borrow(p->a);
 	if (!workers_start_thread(&t->id, run_thread, t)) {
-		log_err("cannot start a thread: %m; raise the limit of processes");
+		log_err("cannot start a thread: %m; raise the limit on the number of processes");
 		archive_give_back(&t->a);
 		return false;
 	}

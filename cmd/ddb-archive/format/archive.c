@@ -96,8 +96,8 @@ bool archive_obey_fence(const struct archive *a)
 	if (!repo_is_fenced(a->repo))
 		return false;
 	if (!home_has(a->home, JOIN_FILE_REMOVED))
-		log_err("`ddb rescue` has replaced this cluster by a new one, which has fenced its archive "
-		        "(%s/fenced); this host must serve no more",
+		log_err("`ddb rescue` has replaced this cluster by a new one, which has fenced its archive (%s/fenced) "
+		        "against further writes; stop this host",
 		        a->id);
 	/* The mark stops the host, and SIGTERM would end this job with the reason still in its queue. */
 	log_queue_flush();

@@ -56,7 +56,7 @@ static int list_clusters(struct clusters *c)
 void clusters_check_id(const struct opt_usage *usage, const char *id)
 {
 	if (id != NULL && !is_id(id))
-		opt_fail(usage, "--cluster %s: an id has 32 hexadecimal digits", id);
+		opt_fail(usage, "--cluster %s: a cluster id must be 32 hexadecimal digits", id);
 }
 
 static int need_repo(const struct archive *a, const struct archive_options *o)
@@ -132,7 +132,7 @@ static bool is_unused(const struct clusters *c, struct listed_cluster *x)
 	          predecessor_origins(&x->view, &origin, &origins) == 0 && origins == 0;
 
 	if (is)
-		log_warn("cluster %s is left out, because it has no table", x->view.id);
+		log_warn("cluster %s is left out, because it has no tables", x->view.id);
 	free(origin);
 	free(prefix);
 	return is;
@@ -227,8 +227,8 @@ int clusters_warn_of_successors(struct archive *a, const struct archive *lost)
 		if (has_link(x, lost, &link)) {
 			char *line = describe_cluster(x);
 
-			log_warn("cluster %s has a successor, whose writes it lacks; unless that is a rehearsal, a "
-			         "clone or an abandoned attempt, give --cluster %s",
+			log_warn("cluster %s has a successor, whose writes are not in this archive; unless the "
+			         "successor is a rehearsal, a clone or an abandoned attempt, give --cluster %s",
 			         lost->id, line);
 			free(line);
 		}

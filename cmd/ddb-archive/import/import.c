@@ -237,7 +237,7 @@ static void reject_item(struct import *m, const char *file, uint64_t line, const
 	if (m->errors++ < LOGGED_MAX)
 		log_err("%s", text);
 	if (m->errors == LOGGED_MAX + 1)
-		log_err("further refused items are not shown");
+		log_err("further rejected items are not shown");
 	free(text);
 }
 
@@ -284,8 +284,8 @@ static int read_file(struct import *m, const struct import_source *s)
 		reject_item(m, s->name, f.line, f.message); /* counts for the rest of the file */
 	}
 	if (f.doubtful > 0)
-		log_warn("%s, line %" PRIu64 ": a key like 1.200 is imported as 1.2, as the service does; if its point "
-		         "separates thousands, use ddb load --decimal-comma",
+		log_warn("%s, line %" PRIu64 ": a key like 1.200 is imported as 1.2, as in DynamoDB; if the point is a "
+		                             "thousands separator, use ddb load --decimal-comma",
 		         s->name, f.doubtful);
 	if (code == 0) /* else the next attempt reads the file from its beginning */
 		m->bytes += import_file_bytes(&f);

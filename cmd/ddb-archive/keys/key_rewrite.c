@@ -76,8 +76,9 @@ static int rewrite_legacy(struct rewrite *w, struct archive *a)
 	int code;
 
 	if (w->has_plain && !home_has(a->home, HOST_KEYS_FILE) && !control_plane_allows_encryption(a)) {
-		log_err("nothing is rewritten: plain objects need a running cluster at format level %u, because an "
-		        "earlier version would find their snapshots damaged; run `ddb up` and `ddb upgrade finish`",
+		log_err("nothing is rewritten: encrypting plain objects requires a running cluster at format level %u, "
+		        "because an earlier version would find their snapshots damaged; run `ddb up` and `ddb upgrade "
+		        "finish`",
 		        FORMAT_LEVEL_ENCRYPTION);
 		return DDB_EXIT_USAGE;
 	}
@@ -130,11 +131,12 @@ static int report_undeleted(const struct rewrite *w, const struct archive *a)
 	const char *why;
 
 	if (w->erase.rejection[0] != '\0')
-		log_err("the old objects cannot be deleted (%s); run this again with a key that may delete",
+		log_err("the old objects cannot be deleted (%s); run this again with credentials that are allowed to "
+		        "delete",
 		        w->erase.rejection);
 	else if (repo_kept(a->repo, &why) > 0)
-		log_err("the bucket refuses to delete old versions, which stay plain or under their old keys; "
-		        "let a lifecycle rule expire them: %s",
+		log_err("the bucket rejected the deletion of old versions, which stay unencrypted or keep their old "
+		        "keys; let a lifecycle rule expire them: %s",
 		        why);
 	else
 		return 0;

@@ -41,10 +41,9 @@ static int find_folders(struct prune *p, struct archive *own)
 
 		w.code = succession_state(own, w.view.id, &state);
 		if (w.code == 0 && state == SUCCESSION_INHERITED)
-			log_warn(
-				"prune: the archive of cluster %s is only read; if that cluster is gone for good, run: "
-				"ddb-archive take-over --cluster %s",
-				w.view.id, w.view.id);
+			log_warn("prune: the archive of cluster %s is read-only for this cluster; if that cluster is "
+			         "gone for good, run: ddb-archive take-over --cluster %s",
+			         w.view.id, w.view.id);
 		if (w.code != 0 || state != SUCCESSION_TAKEN)
 			continue;
 		MEM_PUSH(p->folder, p->folders, w.view);
@@ -148,11 +147,12 @@ static int shrink(struct prune *p, uint64_t most)
 			code = measure(p, &bytes);
 	}
 	if (code == 0 && was_too_large && bytes <= most)
-		log_warn("tables can be restored to the last %.1f days only: the archive may have no more than %" PRIu64
+		log_warn("tables can be restored to the last %.1f days only: the archive's size is limited to %" PRIu64
 		         " MB",
 		         (double)within / 86400000, most >> 20);
 	else if (code == 0 && bytes > most)
-		log_warn("the archive has %" PRIu64 " MB, not %" PRIu64 ": backups and the last hour are always kept",
+		log_warn("the archive takes %" PRIu64 " MB, over the limit of %" PRIu64
+		         " MB: backups and the last hour are always kept",
 		         bytes >> 20, most >> 20);
 	return code;
 }
@@ -175,14 +175,14 @@ static int find_present(struct prune *p, struct archive *a)
 	tables_free(all, n);
 	p->present = end > 0 && end + PRUNE_PLAN_DAY_US < p->now && control_plane_is_up(a) ? end : p->now;
 	if (p->present < p->now)
-		log_warn("prune: the archive ends %" PRIu64 " days before this host's clock, so retention counts from "
-		         "its end; check the clock, and `ddb-archive status`",
+		log_warn("prune: the archive ends %" PRIu64 " days before this host's clock, so retention is measured "
+		                                            "from its end; check the clock, and `ddb-archive status`",
 		         (p->now - end) / PRUNE_PLAN_DAY_US);
 	p->leap = p->present - MIN(p->present, steady);
 	p->present -= p->leap;
 	if (p->leap > PRUNE_PLAN_DAY_US)
-		log_warn("prune: the clock has leapt %.0f days ahead, or the host was off; retention does not count "
-		         "them yet; if the clock is right, run `ddb-archive prune --trust-clock`",
+		log_warn("prune: the clock has jumped %.0f days ahead, or the host was off; retention ignores those "
+		         "days for now; if the clock is right, run `ddb-archive prune --trust-clock`",
 		         (double)p->leap / PRUNE_PLAN_DAY_US);
 	return code;
 }
@@ -240,8 +240,8 @@ static int report_leftovers(const struct prune *p, struct archive *a)
 	buf_fmt(&what, "%" PRIu64 " objects with ", p->erase.stayed);
 	report_bytes(&what, p->erase.stayed_bytes);
 	if (p->erase.rejection[0] != '\0') {
-		log_warn("prune: %.*s are not needed, but cannot be deleted (%s); run `ddb-archive prune` with a key "
-		         "that may delete",
+		log_warn("prune: %.*s are not needed, but cannot be deleted (%s); run `ddb-archive prune` with "
+		         "credentials that are allowed to delete",
 		         BYTES_ARG(what), p->erase.rejection);
 		code = p->o.is_routine ? 0 : DDB_EXIT_REFUSED;
 	} else if (p->erase.stayed > 0) {

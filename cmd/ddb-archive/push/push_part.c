@@ -222,8 +222,8 @@ static int commit_gap(const struct push_part *o, uint64_t slot, uint64_t after)
 		code = push_commit_gap(o, limit, &news);
 	if (code != 0)
 		return code;
-	log_warn("partition %" PRIu64 ": no log has the slots from %" PRIu64 " to %" PRIu64
-	         " any more; a new snapshot follows",
+	log_warn("partition %" PRIu64 ": the writes in slots %" PRIu64 " to %" PRIu64
+	         " are no longer in any node's log; a new snapshot will be taken",
 	         o->c->group, next, slot - 1);
 	if (news > 0)
 		report_gap(o, news);

@@ -209,7 +209,7 @@ static void warn_of_cluster(struct archive *own, struct archive *old, const char
 		         "--cluster %s --to-time TIME --as NAME TABLE",
 		         backups.n, backups.n == 1 ? "" : "s", old->id, repo, old->id, old->id, repo, old->id);
 	else if (found == REPO_NO_KEY)
-		log_warn("this cluster lacks the key for the backups and earlier times of cluster %s; give that "
+		log_warn("this cluster is missing the key for the backups and earlier times of cluster %s; give that "
 		         "cluster's " SETTINGS_ARCHIVE_KEY_FILE " to `ddb-archive key --add FILE`",
 		         old->id);
 	records_fini(&backups);

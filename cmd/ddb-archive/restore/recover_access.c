@@ -216,7 +216,8 @@ static int recover_record(struct recovering *r, struct bytes item)
 	if (record.kind == ACCESS_SETTING && has_had_records(r))
 		return 0;
 	if (record.kind == ACCESS_SETTING && bytes_is(record.value, ACCESS_MODE_LOG))
-		log_warn("the lost cluster only logged what its policies refuse; `ddb policy mode enforce` ends that");
+		log_warn("the lost cluster only logged the requests that its policies deny, and this one now does the "
+		         "same; run `ddb policy mode enforce` to reject them");
 	if (record.kind == ACCESS_KEY)
 		return add_key(r, &record);
 	if (record.kind == ACCESS_ROLE)
@@ -240,9 +241,10 @@ static void tell_outcome(const struct recovering *r)
 	         plural(users), roles, plural(roles), keys, plural(keys));
 	if (r->withheld > 0)
 		log_err("this cluster has had users, roles or keys already, and may have removed those that are left "
-		        "out; to add them all the same, run this again with --no-tables --merge");
+		        "out; to add them anyway, run this again with --no-tables --merge");
 	if (r->unsealable > 0)
-		log_err("left out %zu key%s, for lack of the lost cluster's " ACCESS_SEAL_FILE " (fingerprint %.*s); "
+		log_err("left out %zu key%s, because recovering keys requires the lost cluster's " ACCESS_SEAL_FILE
+		        " (fingerprint %.*s); "
 		        "run this again with --no-tables --merge --access-key FILE, or make new keys with "
 		        "`ddb key create`",
 		        r->unsealable, plural(r->unsealable), BYTES_ARG(r->k->fingerprint));

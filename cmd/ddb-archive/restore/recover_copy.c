@@ -64,7 +64,7 @@ static int check_branches(struct recover_copy *c)
 
 	c->has_lost_branch = lost > 0;
 	if (text != NULL)
-		log_err("%s; after mend, recover the missing tables by name", text);
+		log_err("%s; after `ddb-archive mend`, recover the missing tables by name", text);
 	free(text);
 	return code;
 }

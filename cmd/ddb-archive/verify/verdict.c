@@ -49,7 +49,7 @@ static void add_line(void *arg, struct bytes text)
 		log_err("verify: %s%s%s%.*s", name != NULL ? "table " : "", name != NULL ? name : "",
 		        name != NULL ? ": " : "", BYTES_ARG(text));
 	else if (j->lines == LINES_MAX + 1 && j->v->logs)
-		log_err("verify: further findings of this table are not shown");
+		log_err("verify: further errors in this table are not shown");
 }
 
 /* --- objects ------------------------------------------------------------------------------------------------------ */

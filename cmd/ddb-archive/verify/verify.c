@@ -325,7 +325,7 @@ static int check_until_stored(struct check *c)
 		code = check_tables(c, &(struct faults_search){ .cron = NULL }, &v, &stored);
 	}
 	if (stored == DDB_EXIT_BUSY)
-		log_warn("verify: other checks keep changing the findings");
+		log_warn("verify: cannot store the results, because other checks keep changing them");
 	c->v->is_unrecorded |= stored != 0;
 	c->v->findings += v.lines;
 	c->v->lost_backups += v.lost_backups;

@@ -100,9 +100,9 @@ static const char *read_lines(struct reading *r, struct shards *s, uint64_t *wal
 	char number[CLIENT_STREAM_SEQUENCE_MAX + 1];
 
 	if (!next_line(r, MAGIC))
-		return "it is damaged, or no checkpoint of ddb-trigger";
+		return "it is damaged, or is not a ddb-trigger checkpoint";
 	if (!bytes_is(r->line, VERSION))
-		return "its format is that of a newer ddb-trigger";
+		return "it was written by a newer ddb-trigger";
 	if (!next_line(r, "stream") || !shards_is_word(r->line))
 		return DAMAGED;
 	s->arn = mem_copy(r->line.p, r->line.n);

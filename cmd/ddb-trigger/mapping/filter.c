@@ -242,7 +242,7 @@ bool filter_add(struct filter *f, struct bytes pattern, struct buf *why)
 	const char *wrong;
 
 	if (f->n == FILTER_PATTERNS_MAX || pattern.n > FILTER_BYTES_MAX) {
-		buf_fmt(why, "there may be %d patterns, of %d bytes each", FILTER_PATTERNS_MAX, FILTER_BYTES_MAX);
+		buf_fmt(why, "the limit is %d patterns, of %d bytes each", FILTER_PATTERNS_MAX, FILTER_BYTES_MAX);
 		return false;
 	}
 	json_read_init(&r, pattern, JSON_DEPTH_MAX);

@@ -52,12 +52,12 @@ TEST(a_region_with_urls_need_not_be_a_peer)
 TEST(mistakes_are_named)
 {
 	check_list((struct regions_options){ .others = { .v = { "north" }, .n = 1 } },
-	           "--failover: north is no peer of this cluster; name its router, as in north=URL");
+	           "--failover: north is not a remote region of this cluster; give its router's URL, as in north=URL");
 	check_list((struct regions_options){ .others = { .v = { "http://n" }, .n = 1 } },
 	           "--failover: \"http://n\" is not of the form REGION or REGION=URL");
-	check_list((struct regions_options){ .others = { .v = { "here=http://h" }, .n = 1 } }, "--failover: the canary asks here already");
+	check_list((struct regions_options){ .others = { .v = { "here=http://h" }, .n = 1 } }, "--failover: the canary already probes here");
 	check_list((struct regions_options){ .others = { .v = { "a=x", "b=x", "c=x", "d=x", "e=x", "f=x" }, .n = 6 }, .peers = true },
-	           "a canary asks at most 8 regions; choose some with --failover");
+	           "a canary can probe at most 8 regions; choose some with --failover");
 }
 
 CHECK_MAIN(X(peers_are_asked_only_on_request) X(peers_follow_the_regions_that_are_named)
