@@ -234,5 +234,5 @@ for r in map(json.loads, sys.stdin):
 	run -0 ps -ww -o args= "$(pid_of ddb-router)"
 	assert_output --partial ' --inflight 100'
 	run -0 ddb config get inflight
-	assert_line --partial 'earlier version, and keep the settings of their start: router'
+	assert_line --partial 'earlier version, and keep their old settings until restarted: router'
 }

@@ -43,7 +43,7 @@ is_down() {
 	echo 'echo the cause; exit 6' >"$DDB_HOME/before-b"
 	run -6 ddb up -d --port 0
 	assert_line 'the cause'
-	assert_output --partial 'node-b did not start, but the other processes serve'
+	assert_output --partial 'node-b did not start, but the other processes keep running'
 	ddb put things '{"id":"1"}'
 	run -1 ddb status
 	rm "$DDB_HOME/before-b"
@@ -93,7 +93,7 @@ start_on_a_full_disk() {
 	export -f start_on_a_full_disk has_served refute
 	run unshare -m bash -ec start_on_a_full_disk 3>&-
 	assert_success
-	assert_output --partial "the start uses the space of $DDB_HOME/node-a/reserve"
+	assert_output --partial "the reserve file $DDB_HOME/node-a/reserve was deleted"
 }
 
 @test "incomplete start: a node that hangs gives 4 after --wait" {

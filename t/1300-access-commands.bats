@@ -105,7 +105,7 @@ setup() {
 		policy check no TransactWriteItems music|no action of its own
 		policy check no GetItem|needs a resource
 		policy check no GetRecords music|table/NAME/stream/LABEL
-		policy check no GetItem music --context aws:Nothing=1|is no condition key
+		policy check no GetItem music --context aws:Nothing=1|is not a condition key
 	END
 	run -1 ddb user show no
 	run -1 ddb role create no --trust nobody
@@ -205,7 +205,7 @@ by statement 2 (Write) of policy default of user/erin"
 	check --key erin
 	run -1 check --key erin --key frank
 	run -0 check
-	assert_output --partial 'a policy tests dynamodb:LeadingKeys, which this request lacks'
+	assert_output --partial 'a policy tests dynamodb:LeadingKeys, which is not set in this request'
 }
 
 @test "key import: AWS's files as people save them; the same import again changes nothing" {

@@ -20,7 +20,7 @@ setup() {
 @test "key create: an earlier Deny holds, although its Sid is taken" {
 	ddb create music --key id
 	ddb key create app --policy deny --policy all >key 2>said
-	grep -q -e '--policy is repeated: only the Denies of deny count' said
+	grep -q -e '--policy is repeated: only the Deny statements of deny apply' said
 	run -5 as key ddb scan music
 	as key ddb query music 1
 	ddb user create app --policy - --policy all <deny

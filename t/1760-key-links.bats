@@ -48,7 +48,7 @@ new_keys() {
 	old=$(sed -n 's/^key //p' home/encryption)
 	mv secrets/host.key away
 	run -2 ddb encrypt new-key versions/1/host.key
-	assert_output --partial 'put your copy of the file back'
+	assert_output --partial 'restore the file from your copy'
 	mv away secrets/host.key
 	ddb encrypt new-key key
 	ddb encrypt rotate

@@ -102,7 +102,7 @@ fill() { # HOST
 	at b kit check kit
 	use_bucket b SECOND
 	run -1 at a kit check kit
-	assert_output --partial 'has another bucket-key-id'
+	assert_output --partial 'has a different bucket-key-id'
 	at b kit save kit
 	run -0 at a archive key
 	assert_output --partial 'ddb kit save'

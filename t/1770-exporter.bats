@@ -110,7 +110,7 @@ canary_start() {
 
 	# Its port is taken now.  That must not keep the tables from serving.
 	run ! ddb up -d --port "$DDB_PORT" 3>&-
-	assert_output --partial 'exporter did not start, but the other processes serve'
+	assert_output --partial 'exporter did not start, but the other processes keep running'
 	ddb tables
 	kill "$OWN"
 	wait "$OWN"

@@ -60,7 +60,7 @@ fill() { # MEGABYTES
 	adds_up .
 	run -0 ddb du
 	assert_line "largest of foreign: $DDB_HOME/core??, 3.0M"
-	assert_line --partial 'no answer from node a'
+	assert_line --partial 'no response from node a'
 	assert [ "$(grep -E '^[a-z-]+ +[0-9]' <<<"$output" | wc -L)" -le 80 ]
 
 	mv node-a/wal archive "$TEMP"
@@ -69,7 +69,7 @@ fill() { # MEGABYTES
 	adds_up . "$TEMP/wal" "$TEMP/archive"
 	mkdir -p "$(printf 'deep/%.0s' {1..40})"
 	run -3 ddb du
-	assert_line --partial 'what cannot be read counts as outside'
+	assert_line --partial 'unreadable files are counted in the row `outside`'
 	run -2 ddb du music
 	run -2 ddb du --home "$TEMP/wal"
 }
@@ -108,7 +108,7 @@ fill() { # MEGABYTES
 	kill -CONT "$node"
 	assert_success
 	assert_line --regexp '^lagging +[0-9.]+M '
-	assert_line --partial 'no answer from node c'
+	assert_line --partial 'no response from node c'
 	lists() { ddb du | grep -E '^music +- +2560 +10M +30M$'; }
 	wait_for lists
 	ddb du | grep -E '^music +by-n +0 '
@@ -139,7 +139,7 @@ fill() { # MEGABYTES
 	assert_equal "$(jq -r 'select(.kind == "foreign") | .host, .bytes, .largest' <<<"$output" | xargs)" "b 2097152 $TEMP/b/core"
 	at b down
 	run -3 at c du
-	assert_line --regexp 'node b does not answer.*run `ddb du` on b$'
+	assert_line --regexp 'node b does not respond.*run `ddb du` on b$'
 	run -0 at b du
 	assert_equal "$(grep -c '^total' <<<"$output")" 3
 }

@@ -167,7 +167,7 @@ crash() { # HOST
 
 	at c down
 	run -2 at c address "c.2=$NET.9"
-	assert_output --partial 'has no host of that name'
+	assert_output --partial 'does not list a host with that name'
 	at c address "$NET.9"
 	at c up -d --port 0
 	wait_for has_nodes a 'a a.2 b b.2 c c.2'

@@ -307,7 +307,7 @@ write_to_c() {
 	write_to_c
 	die a c
 	run -1 at c rescue --yes
-	assert_equal "$(grep -c 'answers at' <<<"$output")" 1
+	assert_equal "$(grep -c 'is still reachable at' <<<"$output")" 1
 	die b
 	rm -r c/node-c
 	rescue_c

@@ -85,7 +85,7 @@ begin() {
 	run -0 there key import keys
 	assert_output --partial 'user/team, policy no: line 1: Statement 1: this Deny can match nothing'
 	run -0 ddb key revoke team
-	assert_output --partial 'holds only in region us-east-1'
+	assert_output --partial 'applies only in region us-east-1'
 }
 
 # bats test_tags=long

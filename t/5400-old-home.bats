@@ -104,7 +104,7 @@ opens() { # HOW IT WAS STOPPED
 	temp_dir
 	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v1-clean.tar.xz"
 	cluster_start
-	grep -F 'its stores get a new format now, which that version refuses' "$TEMP/up.log"
+	grep -F 'its data files now get a new format, which that version cannot open' "$TEMP/up.log"
 	wait_for same_items letters
 	run -0 ddb upgrade check
 	assert_output --partial 'The cluster is at format level 1.'

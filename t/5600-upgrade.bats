@@ -184,7 +184,7 @@ commit_timestamps() {
 	assert_line 'node b is down or does not answer, so it cannot be checked.'
 	assert_output --partial 'no way back to version 0.1.0'
 	run -1 ddb upgrade finish
-	assert_output --partial 'node b does not answer'
+	assert_output --partial 'node b does not respond'
 	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 1'
 	kill -CONT "$PAUSED"
 	wait_for ddb upgrade finish

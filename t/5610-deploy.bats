@@ -113,7 +113,7 @@ all_up() {
 	assert_file_not_exist "$DDB_HOME/deploying"
 
 	run -1 deploy two --wait 3s --stay
-	refute_output --partial 'going back'
+	refute_output --partial 'rolling back'
 	refute all_run one
 	assert_equal "$(ddb get music Bach --consistent | jq -r .artist)" Bach
 	bash -c "$(sed -n 's/.*to go back: //p' "$TEMP/deploy") --watch 0s" 3>&-
@@ -133,7 +133,7 @@ all_up() {
 	program_is two ddb-router 'export DDB_FAULT=net.recv:ECONNRESET:/211'
 	run -1 deploy_until_fault --stay
 	assert_output --regexp 'of [0-9]+ requests since its start [0-9]+ failed'
-	assert_output --partial 'with --force'
+	assert_output --partial 'add --force to that command'
 	kill "${BESIDE[0]}"
 	run -0 deploy one --force
 	all_run one
@@ -167,7 +167,7 @@ all_up() {
 	BESIDE+=($!)
 	wait_for awk 'NR == 1 { exit $4 == 0 }' "$DDB_HOME/run/canary-paris"
 	run -1 deploy_until_fault
-	assert_output --regexp 'memds: canaries got [0-9]+ wrong answers since its start: '
+	assert_output --regexp 'memds: canaries got [0-9]+ incorrect responses since it started: '
 	refute_output --partial 'autoadmin'
 	all_run one
 }
@@ -205,9 +205,9 @@ all_up() {
 	expect_faults
 	export DDB_HOME=$TEMP/home
 	run -2 ddb deploy "$TEMP"
-	assert_output --partial 'no programs of ddb are there'
+	assert_output --partial 'the programs of ddb were not found there'
 	run -2 ddb deploy 99.99.99
-	assert_output --partial '/usr/lib/ddb/99.99.99: no programs'
+	assert_output --partial '/usr/lib/ddb/99.99.99: the programs of ddb were not found'
 	up_with one
 	printf '#!/bin/bash\nexit 2\n' >"$TEMP/two/ddb"
 	run -2 ddb deploy "$TEMP/two"

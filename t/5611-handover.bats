@@ -119,7 +119,7 @@ status_says() { # TEXT
 	wait_for pid_of ddb-node d
 	runs_from two "$(pid_of ddb-node d)"
 	DDB_HANDOVER=0 run -2 ddb up
-	assert_output --partial 'DDB_HANDOVER names no hand-over'
+	assert_output --partial 'DDB_HANDOVER is set, but this is not a handover'
 }
 
 # bats test_tags=long

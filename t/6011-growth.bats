@@ -152,7 +152,7 @@ is_restored() { # TABLE
 	ddb node add d --zone zone-c
 	ddb node drain c 2>"$TEMP/drain" 3>&- &
 	drain=$!
-	wait_for grep 'c: the drain waits: it is down, .* run `ddb node remove --lost` for it' "$TEMP/drain"
+	wait_for grep 'c: the drain is waiting: it is down, .* run `ddb node remove --lost` for it' "$TEMP/drain"
 	run -124 timeout 17 ddb node drain c # a script may wait through a reboot
 	ddb node remove c --lost --no-wait
 	wait $drain

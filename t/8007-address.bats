@@ -72,7 +72,7 @@ state() { # HOST
 	assert_output --partial 'this machine has no such address'
 	run -2 at a address 0.0.0.0
 	run -2 at a address "x=$NEW.1"
-	assert_output --partial 'has no host of that name'
+	assert_output --partial 'does not list a host with that name'
 	run -2 at a address "$NEW.1" "a=$NEW.2"
 	assert_output --partial 'is given twice'
 	assert_equal "$(state a)" "$before"

@@ -162,7 +162,7 @@ has_later_commit() { # DIRECTORY OTHER
 	old=$(sed -n 's/^aws_access_key_id = //p' a/credentials)
 	at c down
 	run -0 at a key create --root
-	assert_output --partial 'the host of node c is away'
+	assert_output --partial 'the host of node c is unreachable'
 	at b key revoke "$old"
 	at b config set scrub 2d
 	at b config set audit-all off

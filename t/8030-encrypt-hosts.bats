@@ -59,7 +59,7 @@ three_hosts() {
 	assert_output --partial 'is not running on this host'
 	assert [ ! -e c/encryption ]
 	run -0 at b encrypt on --key-file b.key
-	assert_output --partial 'too: c (it does not answer)'
+	assert_output --partial 'too: c (it does not respond)'
 	assert_equal "$(at a config get encryption)" off
 	at c up -d --port 0 --encryption-key c.key
 	assert_equal "$(at a config get encryption)" on

@@ -154,7 +154,7 @@ drop_in() { # UNIT
 	at a sh -ec 'dpkg -i /shared/next/*.deb'
 	unit_has a ddb NeedDaemonReload no
 	run -0 at a sh -c 'ddb deploy --watch 0 --home /var/lib/ddb /usr/lib/ddb/9.*'
-	assert_output --partial 'the next start of ddb.service has other programs'
+	assert_output --partial 'the next start of ddb.service will run different programs'
 	at a update-alternatives --auto ddb
 	run -0 ddb_at a deploy --watch 0
 	refute_output --partial 'the next start'

@@ -107,9 +107,9 @@ static int read_context(struct check *c, const char *option)
 	if (option[name.n] != '=')
 		why = "is not KEY=VALUE";
 	else if (key == IAM_KEY_UNKNOWN)
-		why = "is no condition key that a request can have; ddb-policy(5) lists them";
+		why = "is not a condition key that a request can have; ddb-policy(5) lists them";
 	else if (key == IAM_KEY_PRINCIPAL_TYPE)
-		why = "follows from the caller";
+		why = "cannot be set, because it is determined by the caller";
 	else if (!(IAM_KEY_BIT(key) & IAM_KEYS_MULTIVALUED) && find_key(c, key, tag) != NULL)
 		why = "can have only one value";
 	if (why != NULL) {
@@ -211,7 +211,7 @@ static int read_action(struct check *c)
 		        "PartiQLSelect",
 		        name);
 	else
-		log_err("\"%s\" is no action; name one without wildcards, such as GetItem or sts:AssumeRole", name);
+		log_err("\"%s\" is not an action; name one without wildcards, such as GetItem or sts:AssumeRole", name);
 	return DDB_EXIT_USAGE;
 }
 
@@ -554,7 +554,7 @@ static void mention_absent_keys(const struct check *c)
 	for (enum iam_key key = IAM_KEY_SELECT; key < IAM_KEYS; key++)
 		if ((tested & IAM_KEY_BIT(key)) && key != IAM_KEY_RESOURCE_TAG && key != IAM_KEY_REQUEST_TAG &&
 		    find_key(c, key, BYTES_NONE) == NULL)
-			log_info("note: a policy tests %s, which this request lacks", iam_key_name(key));
+			log_info("note: a policy tests %s, which is not set in this request", iam_key_name(key));
 }
 
 /* A policy that this version cannot read may name any bucket. */
@@ -628,7 +628,7 @@ static int judge(struct check *c)
 	if (code != 0 || v.outcome == IAM_ALLOWED)
 		return code;
 	if (c->o->files.n == 0 && c->settled == NULL && !is_of_sts(c->request.action) && records_only_log(&c->records))
-		log_info("note: the mode is log, so routers carry out such a request all the same");
+		log_info("note: the policy mode is log, so routers would still allow this request");
 	return DDB_EXIT_NEGATIVE;
 }
 

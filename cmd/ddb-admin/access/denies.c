@@ -75,7 +75,8 @@ static int collect_earlier(struct merger *m, const struct opt_list *files, size_
 	int code = document_read(files->v[i], kind, &text);
 
 	if (code == 0 && !document_equal(kind, buf_view(&text), buf_view(&m->texts[last]))) {
-		log_warn("warning: %s is repeated: only the Denies of %s count, and the Allows are those of %s",
+		log_warn("warning: %s is repeated: only the Deny statements of %s apply; the Allow statements come "
+		         "from %s",
 		         kind == IAM_POLICY_TRUST ? "--trust-policy" : "--policy", document_name(files->v[i]),
 		         document_name(files->v[last]));
 		collect_statements(m, files, i, buf_view(&text));

@@ -113,7 +113,7 @@ int document_read(const char *path, enum iam_policy_kind kind, struct buf *out)
 	int code;
 
 	if (path[0] == '{') {
-		log_err("a policy is given as the name of a file, or as - for standard input");
+		log_err("give a policy as the name of a file, or as - for standard input");
 		return DDB_EXIT_USAGE;
 	}
 	code = document_read_text(path, POLICY_FILE_BYTES_MAX, out);
@@ -133,7 +133,7 @@ int document_read(const char *path, enum iam_policy_kind kind, struct buf *out)
 		for (struct bytes rest = iam_policy_warnings(p); rest.n > 0;) {
 			struct bytes line = text_line(&rest);
 
-			log_warn("warning: %s is accepted, but may not do what is meant: %.*s", document_name(path),
+			log_warn("warning: %s is accepted, but may not do what you intend: %.*s", document_name(path),
 			         BYTES_ARG(line));
 		}
 	}

@@ -136,7 +136,7 @@ static int apply_tags(const struct holder_opts *w, struct access_record *h)
 
 		remove_tag(h, tag.name);
 		if (!access_record_set(h->tags, &h->ntags, ACCESS_TAGS_MAX, tag)) {
-			log_err("a %s has at most %d tags", access_record_kind_name(h->kind), ACCESS_TAGS_MAX);
+			log_err("a %s can have at most %d tags", access_record_kind_name(h->kind), ACCESS_TAGS_MAX);
 			return DDB_EXIT_USAGE;
 		}
 	}
@@ -164,7 +164,7 @@ static int apply(struct holder_opts *w, struct records *r, struct access_record 
 		h->session_s = w->session_ms / 1000;
 	if (code == 0 && w->policy.n > 0 &&
 	    !access_record_set(h->policies, &h->npolicies, ACCESS_POLICIES_MAX, policy)) {
-		log_err("a %s has at most %d policies", access_record_kind_name(h->kind), ACCESS_POLICIES_MAX);
+		log_err("a %s can have at most %d policies", access_record_kind_name(h->kind), ACCESS_POLICIES_MAX);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	return code != 0 ? code : apply_tags(w, h);
@@ -214,7 +214,7 @@ static int compare_with(struct holder_opts *w, struct records *r, const struct a
 		return DDB_EXIT_NEGATIVE;
 	}
 	if (w->policy.n > 0 && old->npolicies > 1)
-		log_info("note: %s %.*s has further policies; `ddb policy list %s/%.*s` shows them", kind,
+		log_info("note: %s %.*s also has other policies; `ddb policy list %s/%.*s` shows them", kind,
 		         BYTES_ARG(old->name), kind, BYTES_ARG(old->name));
 	return 0;
 }

@@ -326,7 +326,7 @@ static bool read_line(struct reading *g, struct bytes text, bool *ended)
 	while (ok && json_read_next(&r) == JSON_KEY)
 		ok = read_member(&r, &g->entry, &l);
 	if (!ok || !json_read_finish(&r) || !members_fit(&g->entry, &l)) {
-		ok = fail(g, "this is no user, role or key as `ddb key export` writes it");
+		ok = fail(g, "this is not a user, role or key as `ddb key export` writes it");
 	} else if (l.is_end) {
 		*ended = true;
 		ok = l.end == g->taken || fail(g, "the export had %llu users, roles and keys, but %zu are here",
@@ -405,9 +405,8 @@ bool keyfile_read(struct bytes text, const struct keyfile_reader *reader, char w
 	if (text.n == 0)
 		return fail(&g, "it is empty");
 	if (form == KEYFILE_UNKNOWN)
-		return fail(&g,
-		            "this is no credentials file, no CSV or JSON of an access key of AWS, and no export; see "
-		            "ddb-key(1)");
+		return fail(&g, "this is not a credentials file, an AWS access key in CSV or JSON, or an export; see "
+		                "ddb-key(1)");
 	if (!read[form](&g, text))
 		return false;
 	g.entry.line = 0;

@@ -206,9 +206,8 @@ static int create_root(struct key_job *j)
 
 	if (j->line.operands > 0 || r->read.n + r->write.n + j->given.tags.n > 0 || r->files.n > 0 ||
 	    j->life_ms != VERB_UNSET)
-		opt_fail(j->line.usage,
-		         "a root key has no user, policy, tags or expiry: it may do everything, until it "
-		         "is revoked");
+		opt_fail(j->line.usage, "a root key cannot have a user, policy, tags or expiry: it has full access "
+		                        "until it is revoked");
 	return issue(j, NULL);
 }
 
@@ -225,8 +224,7 @@ static int create_key(void *job)
 	code = issue(j, plan_new_key);
 	if (code == 0 && j->given.policy.n == 0 &&
 	    (!records_find(&j->records, ACCESS_USER, bytes_str(j->user), &old) || old.npolicies == 0))
-		log_info("note: user %s has no policy; `ddb policy put %s --read TABLE` gives it one", j->user,
-		         j->user);
+		log_info("note: user %s has no policy; `ddb policy put %s --read TABLE` adds one", j->user, j->user);
 	return code;
 }
 
@@ -389,7 +387,9 @@ static int plan_new_seal(void *job)
 	records_keys(&j->records, BYTES_NONE, &n);
 	if (n == 0)
 		return records_new_seal(&j->records);
-	log_err("keys are sealed with the cluster's " ACCESS_SEAL_FILE "; revoke all %zu of them first", n);
+	log_err("existing access keys are encrypted with the cluster's " ACCESS_SEAL_FILE
+	        "; revoke all %zu of them first",
+	        n);
 	return DDB_EXIT_NEGATIVE;
 }
 

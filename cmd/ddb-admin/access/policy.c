@@ -71,7 +71,7 @@ static int find_holder(const struct policy_job *j, struct access_record *h)
 
 	if (records_find(&j->records, kind, name, h))
 		return 0;
-	log_err("there is no %s %.*s; a holder is user/NAME, role/NAME or table/NAME", access_record_kind_name(kind),
+	log_err("there is no %s %.*s; specify user/NAME, role/NAME or table/NAME", access_record_kind_name(kind),
 	        BYTES_ARG(name));
 	return DDB_EXIT_NEGATIVE;
 }
@@ -284,7 +284,7 @@ static int mode(void *job)
 	if (code == 0 && j->json)
 		code = print_mode(wanted, true);
 	if (code == 0 && strcmp(wanted, ACCESS_MODE_LOG) == 0)
-		log_info("note: every valid key may now do everything to tables, until `ddb policy mode enforce`");
+		log_info("note: every valid key now has full access to all tables, until `ddb policy mode enforce`");
 	return code;
 }
 

@@ -58,7 +58,7 @@ static int refresh(struct records *r)
 	r->keys_n = 0;
 	for (const struct access_entry *e = access_set_first(r->set); e != NULL; e = access_set_next(e)) {
 		if (!access_record_decode(e->item, &record, why)) {
-			log_err("%s %.*s cannot be read: %s; use the ddb of the cluster's version",
+			log_err("%s %.*s cannot be read: %s; use the version of ddb that the cluster runs",
 			        access_record_kind_name(e->kind), BYTES_ARG(e->name), why);
 			return DDB_EXIT_USAGE;
 		}
@@ -352,11 +352,11 @@ int records_change(struct records *r, int (*plan)(void *arg), void *arg)
 		code = exit_code_of(result);
 	}
 	if (code == 0 && outdates)
-		log_info("note: this change holds only in region %s; repeat it in each region that has a copy of the "
+		log_info("note: this change applies only in region %s; repeat it in each region that has a copy of the "
 		         "user, role or key",
 		         r->cluster.region);
 	if (code == 0 || parts == 0)
 		return code;
-	log_info("note: a part of the change is made; run the command again for the rest");
+	log_info("note: only part of the change was made; run the command again to finish it");
 	return DDB_EXIT_INCOMPLETE;
 }

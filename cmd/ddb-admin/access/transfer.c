@@ -59,7 +59,7 @@ int transfer_export(struct records *r, const struct home_opts *where, const char
 	int code;
 
 	if (to_stdout && isatty(STDOUT_FILENO)) {
-		log_err("an export has the secrets in plain text; give --out FILE, or pipe it to `ddb key import`");
+		log_err("an export contains secrets in plain text; give --out FILE, or pipe it to `ddb key import`");
 		return DDB_EXIT_USAGE;
 	}
 	if (!to_stdout && lstat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
@@ -109,8 +109,8 @@ static int meet(struct import *m, const struct keyfile_entry *e, const char *dif
 		return 0;
 	}
 	if (records_is_edited(m->records, r->kind, r->name)) {
-		log_err("%s: line %u: %s %.*s has come before, with %s", m->name, e->line, kind, BYTES_ARG(r->name),
-		        difference);
+		log_err("%s: line %u: %s %.*s already appears earlier in the file, with %s", m->name, e->line, kind,
+		        BYTES_ARG(r->name), difference);
 		return DDB_EXIT_USAGE;
 	}
 	if (!m->o->replace) {
@@ -148,7 +148,7 @@ static int find_user(struct import *m, struct keyfile_entry *e)
 		return records_need(m->records, ACCESS_USER, e->record.user, &user);
 	if (access_record_name_rule(ACCESS_USER, e->record.user) == NULL)
 		return holder_opts_create(m->given, m->records, ACCESS_USER, e->record.user);
-	log_err("%s: line %u: key %.*s comes without a valid name of a user; give one with --user", m->name, e->line,
+	log_err("%s: line %u: key %.*s does not have a valid user name; give one with --user", m->name, e->line,
 	        BYTES_ARG(e->record.name));
 	return DDB_EXIT_USAGE;
 }
@@ -252,7 +252,7 @@ static int read_input(struct import *m)
 		return code;
 	m->form = keyfile_form(buf_view(&m->text));
 	if (m->form == KEYFILE_EXPORT && (m->o->user != NULL || m->given->policy.n > 0 || m->given->tags.n > 0))
-		return refuse("an export brings its own users; --user, --tag and rights do not apply to it");
+		return refuse("an export contains its own users; --user, --tag and rights do not apply to it");
 	if (m->form != KEYFILE_CREDENTIALS && m->o->section != NULL)
 		return refuse("--section applies only to a credentials file");
 	return 0;

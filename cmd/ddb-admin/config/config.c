@@ -276,7 +276,7 @@ static int add_value(struct job *j, const char *name, const char *text)
 		ok = false;
 	}
 	if (ok && s->type == SETTING_IS_SIZE && settings_unit_is_missing(bytes_str(text)))
-		log_warn("%s: %s means bytes; for more, add K, M or G", name, text);
+		log_warn("%s: %s means bytes; for a larger unit, add K, M or G", name, text);
 	buf_u8(&canonical, 0);
 	if (ok)
 		settings_list_set(&j->changes[s->scope].set, name, (const char *)canonical.p);
@@ -381,7 +381,7 @@ static int change(struct job *j, bool sets)
 		code = config_cluster_change(j->home, j->cluster, of_cluster->v[i].name,
 		                             sets ? of_cluster->v[i].value : NULL, j->force);
 		if (code != 0 && (has_host || of_cluster->n > 1))
-			log_err("the command has stopped at %s; `ddb config list` shows what is set",
+			log_err("the command stopped at the setting %s; `ddb config list` shows what is set",
 			        of_cluster->v[i].name);
 	}
 	if (code == 0 && has_host)

@@ -81,7 +81,7 @@ int config_bucket_ask_key(const struct cluster_archive *a)
 	if (key != NULL) {
 		config_bucket_use_key(cred_first(key));
 	} else {
-		log_err("an access key has an id and a secret, each without blanks; nothing was changed");
+		log_err("an access key needs an id and a secret, both without spaces; nothing was changed");
 		code = DDB_EXIT_USAGE;
 	}
 	cred_free(key);

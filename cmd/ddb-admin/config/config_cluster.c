@@ -98,7 +98,7 @@ static int put_archive(struct cluster *c, const char *value)
 		log_err("%.*s", BYTES_ARG(why));
 		code = DDB_EXIT_USAGE;
 	} else if (value != NULL && !cluster_archives_all(c) && strncmp(c->archive.url, "dir:/", 5) != 0) {
-		log_err("%s: give the whole path, as in dir:/mnt/archive", c->archive.url);
+		log_err("%s: give an absolute path, as in dir:/mnt/archive", c->archive.url);
 		code = DDB_EXIT_USAGE;
 	} else if (*cacert != NULL && settings_msg_after(*cacert, SETTINGS_COPY_DIR) == NULL &&
 	           find_file(*cacert, path)) {
@@ -164,13 +164,13 @@ static int check_tables(struct config_edit *e, bool stops)
 	int code = 0;
 
 	if (rpc_admin_ask(e->rpc, e->cluster, admin_archived(BYTES_NONE, BYTES_NONE), &answer, &m) != RESULT_OK) {
-		log_err("no autoadmin says which tables need the archive; see `ddb status`, and try again");
+		log_err("cannot ask autoadmin which tables need the archive; see `ddb status`, and try again");
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	for (struct msg_listed_table t = { .next = m.body }; code == 0 && admin_archived_answer(t.next, &t);) {
 		if (t.restoring)
-			log_err("table %.*s is being restored or imported, which needs the present archive; let that "
-			        "end first, or give --force",
+			log_err("table %.*s is being restored or imported, which needs the current archive; wait for "
+			        "that to finish, or give --force",
 			        BYTES_ARG(t.name));
 		else if (stops)
 			log_err("table %.*s has point-in-time recovery, which needs an archive; set another archive, "
@@ -241,8 +241,8 @@ static void tell_consequences(const struct config_edit *e, const struct change *
 		         old);
 	if (old != NULL && url != NULL && strcmp(old, url) != 0 &&
 	    (home_has(e->home, "archive-state/adopted") || has_predecessor(old, e)) && !has_predecessor(url, e))
-		log_info("note: this cluster has the tables of a lost one; if %s has that one's archive, `ddb-archive "
-		         "adopt` inherits its backups and earlier times",
+		log_info("note: this cluster has the tables of a lost one; if %s contains the lost cluster's archive, "
+		         "`ddb-archive adopt` inherits its backups and earlier times",
 		         url);
 	if (hosts && url == NULL)
 		log_warn("the cluster has no archive now: nothing is archived, and no backup can be made");

@@ -57,12 +57,12 @@ int config_edit_read(struct config_edit *e)
 	if (r == RESULT_OK)
 		return 0;
 	if (r == RESULT_INVALID) {
-		log_err("the cluster's settings cannot be read; use the ddb of the cluster's version");
+		log_err("the cluster's settings cannot be read; use the version of ddb that the cluster runs");
 		return DDB_EXIT_USAGE;
 	}
 	if (locate_is_stopped(e->rpc, e->cluster, e->home))
 		return home_say_away(e->home);
-	log_err("no autoadmin is active, and the cluster's settings are in its catalogue; see `ddb status`");
+	log_err("no autoadmin is active, so the cluster's settings are unavailable; see `ddb status`");
 	return DDB_EXIT_UNAVAILABLE;
 }
 

@@ -78,8 +78,8 @@ static size_t count_lacking(const struct reports *all, uint64_t ours, bool say)
 			continue;
 		n++;
 		if (say && !bytes_eq(named, r->source))
-			log_err("the cluster has the change, but host %.*s lacks a setting: %.*s", BYTES_ARG(r->host),
-			        BYTES_ARG(why));
+			log_err("the cluster has the change, but host %.*s has not applied a setting: %.*s",
+			        BYTES_ARG(r->host), BYTES_ARG(why));
 		named = r->source;
 	}
 	return n;
@@ -97,7 +97,8 @@ static size_t count_silent(const struct reports *all, const struct cluster *c, b
 		for (size_t k = 0; k < all->n && !heard; k++)
 			heard = bytes_is(all->v[k].host, host);
 		if (!heard && say)
-			log_warn("the host of node %s is away; it gets the change when it is back", c->nodes[i].name);
+			log_warn("the host of node %s is unreachable; it gets the change when it is back",
+			         c->nodes[i].name);
 		n += !heard;
 		free(host);
 	}

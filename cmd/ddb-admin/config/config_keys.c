@@ -70,9 +70,8 @@ static int store_keys(struct config_edit *e, const struct key_change *c, const s
 		if (c->revoke != NULL && bytes_is(k->id, c->revoke))
 			continue;
 		if (!settings_msg_is_name(k->id)) {
-			log_err("the id of root key %.*s has other characters than letters, digits and _.-; replace it "
-			        "in "
-			        "%s/credentials",
+			log_err("the id of root key %.*s has characters other than letters, digits and _.-; replace it "
+			        "in %s/credentials",
 			        BYTES_ARG(k->id), e->home);
 			code = DDB_EXIT_USAGE;
 		}
@@ -82,11 +81,11 @@ static int store_keys(struct config_edit *e, const struct key_change *c, const s
 		put_key(e, &text, (struct cred_key){ .id = bytes_str(c->add->id), .secret = bytes_str(c->add->secret) },
 		        false);
 	if (code == 0 && n == 0) {
-		log_err("%s is a root key, and the last one; make another first, with `ddb key create --root`",
+		log_err("%s is a root key, and the last one; create another first, with `ddb key create --root`",
 		        c->revoke);
 		code = DDB_EXIT_USAGE;
 	} else if (code == 0 && n + (c->add != NULL) > KEYS_MAX) {
-		log_err("a cluster has at most %d root keys; give applications keys of their own: `ddb key create "
+		log_err("a cluster can have at most %d root keys; give applications keys of their own: `ddb key create "
 		        "USER`",
 		        KEYS_MAX);
 		code = DDB_EXIT_NEGATIVE;
@@ -106,8 +105,8 @@ static void warn_of_peers(const struct config_edit *e, const struct cred *keys, 
 		char *here = home_region_of(e->home, p->region);
 
 		if (p->profile == NULL && here == NULL)
-			log_warn("this key has signed the calls to %s, and the next root key does from now on; if that "
-			         "region lacks it, run `ddb region add %s URL --profile NAME`",
+			log_warn("requests to %s were signed with this key, and now use the next root key; if that "
+			         "region does not have it, run `ddb region add %s URL --profile NAME`",
 			         p->region, p->region);
 		free(here);
 	}
@@ -121,14 +120,13 @@ static int plan(struct config_edit *e, void *arg)
 	int code;
 
 	if (!kept && !c->adopt && config_hosts_differ(e->rpc, e->cluster, SETTINGS_PART_ROOT_KEYS)) {
-		log_err("the hosts differ in their root keys, and some would be lost; first run `ddb key adopt` on a "
-		        "host "
-		        "that has the right ones");
+		log_err("the hosts have different root keys, and some would be lost; first run `ddb key adopt` on a "
+		        "host that has the right ones");
 		return DDB_EXIT_NEGATIVE;
 	}
 	code = read_keys(e, !kept || c->adopt, &keys);
 	if (code == 0 && c->revoke != NULL && !c->sent && cred_find(keys, bytes_str(c->revoke)) == NULL) {
-		log_err("%s is no root key of the cluster, but only of this host; see `ddb status`", c->revoke);
+		log_err("%s is a root key only on this host, not in the cluster; see `ddb status`", c->revoke);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	if (code == 0 && c->revoke != NULL)

@@ -108,7 +108,7 @@ void config_running_ask(const char *home, const struct cluster *c, struct config
 		}
 	}
 	if (earlier.n > 0)
-		log_warn("these processes are of an earlier version, and keep the settings of their start: %.*s",
+		log_warn("these processes run an earlier version, and keep their old settings until restarted: %.*s",
 		         BYTES_ARG(earlier));
 	buf_fini(&earlier);
 	rpc_fanout_free(asks, n);

@@ -22,7 +22,7 @@ static void warn_of_memory(struct sizing_host h, const struct sizing *z)
 	struct sizing ample;
 
 	if (z->total_bytes > h.resources.memory_bytes)
-		log_warn("that is more than the host has; check host-memory and the other settings that end in memory");
+		log_warn("that is more than the host has; check host-memory and the other *-memory settings");
 	h.resources.memory_bytes = settings_info(SETTING_HOST_MEMORY)->max;
 	ample = sizing_derive(&h);
 	if (ample.routers > z->routers || ample.nodes > z->nodes)

@@ -187,7 +187,7 @@ static int take_key(struct config_edit *e, const char *file, const char *profile
 			log_info("note: all hosts will use the key %.*s for %s; to replace it, run this command again",
 			         BYTES_ARG(k.id), what);
 	} else if (here_lacks_some(e->home, e->cluster)) {
-		log_info("note: the key for %s is not copied: each host needs its own way to it", what);
+		log_info("note: the key for %s is not copied: each host needs its own credentials for it", what);
 	}
 	text_forget(&text);
 	cred_free(found);

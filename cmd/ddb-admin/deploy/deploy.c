@@ -66,7 +66,7 @@ static char *find_programs(const char *wanted)
 	     *node = whole != NULL ? mem_fmt("%s/ddb-node", whole) : NULL;
 
 	if (whole == NULL || access(node, X_OK) != 0 || strchr(whole, '\n') != NULL) {
-		log_err("%s: no programs of ddb are there", path != NULL ? path : SPAWN_SELF);
+		log_err("%s: the programs of ddb were not found there", path != NULL ? path : SPAWN_SELF);
 		free(whole);
 		whole = NULL;
 	}
@@ -171,8 +171,8 @@ static bool may_stop_nodes(const struct job *j)
 		stops_node |= strncmp(all.v[i].name, "node-", 5) == 0 && strcmp(all.v[i].dir, j->dir) != 0;
 	children_fini(&all);
 	if (stops_node)
-		log_err("this cluster has %s, so its tables do not serve while a node restarts; "
-		        "nothing was changed, and --force accepts that pause",
+		log_err("this cluster has %s, so its tables are unavailable while a node restarts; nothing was "
+		        "changed.  Use --force to accept that",
 		        cluster_replicas(&j->cluster) == 1 ? "one replica" : "only two zones");
 	return !stops_node;
 }
@@ -280,7 +280,7 @@ static bool is_alive(void *arg)
 
 	if (pid_if_replaced(l->j, l->name) == l->pid)
 		return true;
-	log_err("%s ended after its start; its log may say why", l->name);
+	log_err("%s exited after it was started; its log may say why", l->name);
 	return false;
 }
 
@@ -440,9 +440,9 @@ static void log_rollback_command(const struct job *j, bool rolls_back)
 
 	quote_sh(&dir, j->note.from);
 	log_err("stopped%s; to go back: %s/ddb deploy%s %.*s",
-	        rolls_back ? ", and going back now.  If that is interrupted, type this" : "", self != NULL ? self : ".",
-	        option, BYTES_ARG(dir));
-	log_err("if nothing works any more, do that with --force");
+	        rolls_back ? ", and rolling back now.  If that is interrupted, use this command" : "",
+	        self != NULL ? self : ".", option, BYTES_ARG(dir));
+	log_err("if the cluster is not working at all, add --force to that command");
 	buf_fini(&dir);
 	free(option);
 	free(self);

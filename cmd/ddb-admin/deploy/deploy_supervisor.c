@@ -109,8 +109,8 @@ static void warn_of_next_start(const char *home, const char *dir)
 	const char *chosen = "/etc/alternatives/ddb";
 
 	if (file_is_same(home, HOME_INSTALLED) && file_exists(chosen, "ddb") && !file_is_same(chosen, dir))
-		log_warn("the next start of ddb.service has other programs than these; choose their package with "
-		         "`update-alternatives --config ddb`");
+		log_warn("the next start of ddb.service will run different programs from these; choose their package "
+		         "with `update-alternatives --config ddb`");
 }
 
 int deploy_supervisor_replace(const char *home, const char *dir, uint64_t wait_ms)

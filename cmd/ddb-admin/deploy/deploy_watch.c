@@ -132,7 +132,7 @@ static bool is_healthy(struct watching *g)
 	if (!g->lives(g->arg))
 		;
 	else if (seen.wrong > 0)
-		log_err("%s: canaries got %llu wrong answers since its start: %s", g->process,
+		log_err("%s: canaries got %llu incorrect responses since it started: %s", g->process,
 		        (unsigned long long)seen.wrong, seen.why);
 	else if (too_many_fail(g, &s))
 		log_err("%s: of %.0f requests since its start %.0f failed", g->process, s.requests, s.failed);

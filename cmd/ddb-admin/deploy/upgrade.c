@@ -135,7 +135,7 @@ static int log_obstacles(const struct upgrade *j)
 		const struct levels_process *p = &j->levels.process[i];
 
 		if (p->level == 0)
-			log_err("%s does not answer: start it, or remove it from the cluster", p->name);
+			log_err("%s does not respond: start it, or remove it from the cluster", p->name);
 		else if (p->level < FORMAT_LEVEL_LAST)
 			log_err("%s supports only format level %u: deploy this version of ddb to it", p->name,
 			        p->level);

@@ -93,7 +93,7 @@ static void add_home(struct du_job *j, const char *host, struct bytes measured)
 		return;
 	du_sum_home(&j->sum, host, m);
 	if (m.error.n > 0)
-		log_warn("%s:%.*s; what cannot be read counts as outside", host, BYTES_ARG(m.error));
+		log_warn("%s:%.*s; unreadable files are counted in the row `outside`", host, BYTES_ARG(m.error));
 	j->incomplete |= m.error.n > 0;
 }
 
@@ -171,15 +171,16 @@ static void say_silent_nodes(struct du_job *j)
 
 	for (const struct du_node *n = j->sum.node; n < j->sum.node + j->sum.nodes; n++) {
 		if (is_first_unmeasured(&j->sum, n))
-			log_warn("node %s does not answer, or is of an earlier version: run `ddb du` on %s", n->name,
+			log_warn("node %s does not respond, or runs an earlier version: run `ddb du` on %s", n->name,
 			         n->host);
 		else if (n->measured && !n->answered)
 			buf_fmt(&undivided, "%s%s", undivided.n > 0 ? ", " : "", n->name);
 		j->incomplete |= !n->measured;
 	}
 	if (undivided.n > 0)
-		log_info("no answer from node %.*s: whole stores count as tables, and whole segments as log",
-		         BYTES_ARG(undivided));
+		log_info(
+			"no response from node %.*s, so its whole store is counted as tables, and its whole WAL as log",
+			BYTES_ARG(undivided));
 	buf_fini(&undivided);
 }
 

@@ -182,7 +182,8 @@ static int encrypt_host(struct job *j)
 	if (code == 0 && !j->no_wait)
 		code = encrypt_wait_for_rewrite(&j->running, j->wait_ms);
 	if (code == 0 && j->stopped != NULL) {
-		log_err("region %s is not running, so its files are left; start it, and run `ddb encrypt on` again",
+		log_err("region %s is not running, so its files were not rewritten; start it, and run `ddb encrypt on` "
+		        "again",
 		        j->stopped);
 		code = DDB_EXIT_INCOMPLETE;
 	}
@@ -202,7 +203,8 @@ static int finish_start(struct job *j)
 	if (code == 0 && !encrypts)
 		code = j->source.keys.n > 0 ? take_key(j) : DDB_EXIT_USAGE;
 	if (code == 0 && encrypt_switch_set(&j->running.v[0]) != 0)
-		log_warn("this host encrypts, but the cluster may not demand that yet; run `ddb encrypt on` later");
+		log_warn("this host uses encryption, but the cluster may not require it yet; run `ddb encrypt on` "
+		         "later");
 	return code;
 }
 
@@ -395,8 +397,7 @@ static int check_droppable(const struct job *j, uint64_t key)
 	code = check_unused(j, key);
 	if (code == 0 && j->source.at.file == NULL) {
 		log_err("the key " KEYRING_ID
-		        " may go, but it is key number %zu of a key command; remove it where that "
-		        "command gets it",
+		        " may go, but it is key number %zu of a key command; remove it from that command's source",
 		        key, place + 1);
 		code = DDB_EXIT_USAGE;
 	}

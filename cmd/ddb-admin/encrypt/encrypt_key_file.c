@@ -126,8 +126,8 @@ static int check_has_current(const char *path, const char *home)
 	bool ok = !ours || (encrypt_source_fetch(&s, &unused) && key_tally_has(&s.keys, current));
 
 	if (!ok)
-		log_err("%s is encrypted with the key " KEYRING_ID
-		        ", which its key file %s does not give; no key was made; put your copy of the file back first",
+		log_err("%s is encrypted with the key " KEYRING_ID ", which its key file %s does not contain; no key "
+		                                                   "was made; restore the file from your copy first",
 		        home, current, path);
 	encrypt_source_fini(&s);
 	buf_fini(&unused);
@@ -167,7 +167,8 @@ static int drop_at(const char *path, uint64_t key)
 			key_list_add(&e.next, line);
 	}
 	if (code == 0 && e.next.n == e.old.n) {
-		log_err("the key file %s has changed meanwhile; see `ddb encrypt status`, and try again", path);
+		log_err("the key file %s was changed while this command ran; see `ddb encrypt status`, and try again",
+		        path);
 		code = DDB_EXIT_BUSY;
 	}
 	return end(&e, path, code);

@@ -59,7 +59,7 @@ static void list_keyless(const struct home_region *region, struct buf *names)
 	for (const struct encrypt_census_host *h = c.hosts; h < c.hosts + c.hosts_n; h++)
 		if (h->home != NULL ? h->key == KEYRING_NONE : !h->keyed || h->plain)
 			buf_fmt(names, "%s%s%s", names->n > 0 ? ", " : "", h->name,
-			        h->plain ? "" : " (it does not answer)");
+			        h->plain ? "" : " (it does not respond)");
 	encrypt_census_fini(&c);
 }
 

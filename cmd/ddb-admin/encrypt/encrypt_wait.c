@@ -37,9 +37,10 @@ static bool has_taken_key(const struct encrypt_census_host *h)
 static int say_not_taken(const struct encrypt_census_host *h)
 {
 	if (h->plain || h->writing.n > 0)
-		log_err("the nodes have not taken the key " KEYRING_ID ", and %s/log/node-*.log says why; they must be "
-		        "able to read the key file, or to run the key command in their own environment; until then the "
-		        "archive may get nothing; mend that, and run `ddb encrypt on` again",
+		log_err("the nodes have not taken the key " KEYRING_ID
+		        ", and %s/log/node-*.log says why; they must be able to read the key file, or to run the key "
+		        "command in their own environment; until then archiving may be stopped; fix that, and run `ddb "
+		        "encrypt on` again",
 		        h->key, h->home);
 	else
 		log_err("%s; see `ddb status`, and then run `ddb encrypt on` again",
@@ -88,8 +89,8 @@ static void show_progress(struct progress *p, const struct encrypt_census *c)
 	}
 	report_amount(&left, p->left);
 	if (!p->warned && clock_ms() - p->moved_ms > STALL_MS) {
-		log_warn("%.*s have been left for a minute; a large file takes long, and a full disk pauses the "
-		         "rewrite; see `ddb status`",
+		log_warn("no progress for a minute, with %.*s left; a large file takes a long time, and a full disk "
+		         "pauses the rewrite; see `ddb status`",
 		         BYTES_ARG(left));
 		p->warned = true;
 	}
@@ -107,7 +108,8 @@ static int say_left(const struct encrypt_census_host *h, const struct progress *
 		        "on` again",
 		        h->unknown);
 	else
-		log_err("%.*s are left with an old key or none; the nodes go on, and `ddb encrypt on` waits again",
+		log_err("%.*s are left with an old key or none; the nodes keep rewriting them; run `ddb encrypt on` to "
+		        "wait again",
 		        BYTES_ARG(left));
 	buf_fini(&left);
 	return DDB_EXIT_INCOMPLETE;

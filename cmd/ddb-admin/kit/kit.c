@@ -97,7 +97,7 @@ static int check_file(struct kit_job *j)
 		log_info("note: %s has archive keys that this cluster does not have; `ddb kit load %s` adds them", name,
 		         j->file);
 	if (line != NULL)
-		log_err("%s is stale: the cluster has another %s; " SAVE_IT, name, line);
+		log_err("%s is stale: the cluster now has a different %s; " SAVE_IT, name, line);
 	return line != NULL ? DDB_EXIT_NEGATIVE : 0;
 }
 
@@ -219,8 +219,8 @@ static int mark_saved(struct kit_job *j)
 	config_edit_open(&e, j->home, &j->cluster);
 	code = config_edit_run(&e, "kit", plan_mark, &j->own);
 	if (!e.changed)
-		log_warn("the kit is written, but the cluster has not noted that; save it again when the cluster "
-		         "serves");
+		log_warn("the kit is written, but the cluster has not recorded that; save it again when the cluster is "
+		         "available");
 	config_edit_close(&e);
 	return code == 0 ? 0 : DDB_EXIT_INCOMPLETE;
 }
@@ -244,7 +244,8 @@ static int save(void *job)
 	if (cluster_archives_all(&j->cluster) && j->own.part[KIT_BUCKET_KEY_ID].n == 0)
 		log_warn("the kit has no key for the bucket, so a recovery also needs this host's profile or role");
 	if (!to_stdout)
-		log_info("%s opens all data of the archive; move it to a safe place outside the cluster", j->file);
+		log_info("%s gives access to all data in the archive; move it to a safe place outside the cluster",
+		         j->file);
 	if (!j->drop_unused && kit_archive_misses_key(j->home))
 		log_warn(KEY_IS_MISSING "; " FIND_IT);
 	else if (j->merge == NULL && j->given.part[KIT_CLUSTER].n == 0 &&

@@ -48,7 +48,7 @@ bool kit_archive_needs_only_own_keys(const char *home)
 	if (counted && has_state(&out, "missing"))
 		log_err("the archive needs a key that this cluster does not have; add it with `ddb kit load FILE`");
 	else if (!counted || has_state(&out, "unsure") || !ask(home, "verify", "--quick", WAIT_FOREVER, &out))
-		log_err("it is unknown which keys the archive needs, because it is unreadable or incomplete; see `ddb "
+		log_err("cannot tell which keys the archive needs, because it is unreadable or incomplete; see `ddb "
 		        "status`");
 	else
 		certain = true;

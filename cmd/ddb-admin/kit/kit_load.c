@@ -160,7 +160,7 @@ static int check_identity(const struct cluster *c, const struct kit *k)
 
 	if (bytes_is(region, c->region) && bytes_is(account, cluster_account(c)))
 		return 0;
-	log_err("the lost cluster had another region or account, which its policies and clients may name; make "
+	log_err("the lost cluster had a different region or account, which policies and clients may refer to; create "
 	        "the new cluster with --region %.*s --account %.*s, or give --force",
 	        BYTES_ARG(region), BYTES_ARG(account));
 	return DDB_EXIT_USAGE;
@@ -194,8 +194,8 @@ static int set_archive(const char *home, const struct cluster *c, const struct k
 	if (code == 0)
 		code = config_cluster_change(home, c, SETTINGS_DOC_ARCHIVE, value, false);
 	if (code != 0)
-		log_err("the kit's keys are loaded; if the archive has moved, or its bucket has a new key, go on with "
-		        "`ddb config set archive`");
+		log_err("the kit's keys are loaded; if the archive has moved, or its bucket has a new key, continue "
+		        "with `ddb config set archive`");
 	unlink(cacert);
 	free(cacert);
 	free(value);

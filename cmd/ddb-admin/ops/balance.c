@@ -152,14 +152,14 @@ bool balance_show(struct bytes json, bool begun, struct buf *out)
 static int log_failure(const struct msg_admin_done *m)
 {
 	if (m->result == RESULT_UNKNOWN_VERB) {
-		log_err("the active ddb-autoadmin is of an earlier version, which has no `ddb node balance`; "
+		log_err("the active ddb-autoadmin runs an earlier version, which does not support `ddb node balance`; "
 		        "upgrade it with `ddb deploy`");
 		return DDB_EXIT_NEGATIVE;
 	}
 	if (m->text.n > 0)
 		log_err("cannot balance: %.*s", BYTES_ARG(m->text));
 	else
-		log_err("no active autoadmin answers (%s); see `ddb status`", result_info(m->result)->name);
+		log_err("no active autoadmin responds (%s); see `ddb status`", result_info(m->result)->name);
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -177,7 +177,7 @@ static int print_answer(struct bytes answer, const char *action, bool json)
 	} else if (balance_show(answer, strcmp(action, "run") == 0, &out)) {
 		code = out_coloured(buf_view(&out));
 	} else {
-		log_err("the answer of ddb-autoadmin is malformed; `ddb node balance --dry-run --json` shows it");
+		log_err("the response from ddb-autoadmin is malformed; `ddb node balance --dry-run --json` shows it");
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	buf_fini(&out);

@@ -405,7 +405,7 @@ static void check_arguments(const struct opt_usage *usage, const struct certs *c
 	static const char *const roles[] = { "memds", "autoadmin", "router", "gac" };
 
 	if (n > NAMES_MAX)
-		opt_fail(usage, "a host has %d names at most", NAMES_MAX);
+		opt_fail(usage, "a host can have %d names at most", NAMES_MAX);
 	for (size_t k = 0; k < n; k++)
 		if (!cert_name_ok(names[k]))
 			opt_fail(usage, "%s: neither an IP address nor the name of a host", names[k]);
@@ -415,7 +415,7 @@ static void check_arguments(const struct opt_usage *usage, const struct certs *c
 		while (k < ARRAY_LEN(roles) && strcmp(c->roles.v[r], roles[k]) != 0)
 			k++;
 		if (k == ARRAY_LEN(roles))
-			opt_fail(usage, "--role %s: memds, autoadmin, router or gac", c->roles.v[r]);
+			opt_fail(usage, "--role %s: must be memds, autoadmin, router or gac", c->roles.v[r]);
 	}
 }
 

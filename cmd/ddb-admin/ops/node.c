@@ -78,7 +78,7 @@ static int check_answer(const struct job *j, const struct msg_admin_done *m)
 	if (m->result != RESULT_OK && m->text.n > 0)
 		log_err("%s: %.*s", j->name, BYTES_ARG(m->text));
 	else if (m->result != RESULT_OK)
-		log_err("%s: no active autoadmin answers (%s)", j->name, result_info(m->result)->name);
+		log_err("%s: no active autoadmin responds (%s)", j->name, result_info(m->result)->name);
 	return code_of((enum result)m->result);
 }
 
@@ -285,7 +285,7 @@ static int add_node(void *job)
 	call_autoadmin(j, admin_node_add(bytes_str(j->name), item_build_view(&b)), &answer, &done);
 	code = check_answer(j, &done);
 	if (code == 0 && !(msg_get_node(done.body, &m, MSG_VERSION) && m.number > 0 && m.incarnation > 0)) {
-		log_err("%s: the answer of autoadmin is malformed; try again", j->name);
+		log_err("%s: the response from autoadmin is malformed; try again", j->name);
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	if (code == 0)
@@ -341,7 +341,7 @@ static int await_drain(struct job *j)
 
 	while ((code = poll_drain(j, &d)) == 0 && d.left > 0) {
 		if (d.why != NULL && clock_ms() - STALL_MS >= d.why_at) {
-			log_warn("%s: the drain waits: %s", j->name, d.why);
+			log_warn("%s: the drain is waiting: %s", j->name, d.why);
 			d.why_at = UINT64_MAX;
 		}
 		most = d.left > most ? d.left : most;
@@ -502,16 +502,16 @@ static void check_usage(const struct job *j, const struct opt_usage *usage, bool
 	if (adds && j->zone == NULL)
 		opt_fail(usage, "add needs --zone");
 	if (j->force && j->cancel)
-		opt_fail(usage, "--force is for drain, without --cancel");
+		opt_fail(usage, "--force applies only to drain, without --cancel");
 	if (j->state != NULL && strcmp(j->state, "on") != 0 && strcmp(j->state, "off") != 0)
 		opt_fail(usage, "\"%s\": balance takes on, off, or no operand", j->state);
 	if (j->dry_run && j->state != NULL)
-		opt_fail(usage, "--dry-run is for balance, without on or off");
+		opt_fail(usage, "--dry-run applies only to balance, without on or off");
 	if (j->name != NULL && !cluster_is_name(j->name))
 		opt_fail(usage, "\"%s\": a name has 1 to 64 letters, digits and . - _", j->name);
 	if (adds && (!cluster_is_name(j->zone) || (j->addr != NULL && !cluster_is_addr(j->addr))))
-		opt_fail(usage, "a zone is a name like that of a node, an address is unix:PATH, tcp:HOST:PORT or "
-		                "tls:HOST:PORT");
+		opt_fail(usage, "--zone must have 1 to 64 letters, digits and . - _, and an address must be unix:PATH, "
+		                "tcp:HOST:PORT or tls:HOST:PORT");
 }
 
 int node_run(int argc, char **argv)

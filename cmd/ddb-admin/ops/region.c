@@ -78,7 +78,7 @@ static int plan_peers(struct config_edit *e, void *arg)
 
 	if (!settings_msg_keeps(&e->doc, SETTINGS_PART_PEERS) &&
 	    config_hosts_differ(e->rpc, e->cluster, SETTINGS_PART_PEERS))
-		log_warn("the hosts differ in their peers; all get those of this host");
+		log_warn("the hosts list different remote regions; all will now use this host's list");
 	if (code == 0 && !p->change(p->j, &c))
 		code = DDB_EXIT_USAGE;
 	if (code == 0)
@@ -194,9 +194,9 @@ static int list_regions(void *job)
 		put_peer(&r, &c->peers[i], &checks[i]);
 	code = report_end(&r);
 	if (!j->json && c->peers_n == 0)
-		log_info("this cluster has no peers; see ddb-regions(7)");
+		log_info("this cluster has no remote regions; see ddb-regions(7)");
 	else if (!j->json && !checks[0].asked)
-		log_info("note: no relay runs on this host, so the peers were not tested");
+		log_info("note: no relay runs on this host, so the remote regions were not tested");
 	for (size_t i = 0; i < c->peers_n; i++) {
 		if (!j->json && checks[i].why != NULL)
 			log_warn("%s", checks[i].why);
@@ -257,20 +257,20 @@ static int test_peer(const struct region_job *j)
 	int code = DDB_EXIT_DONE;
 
 	if (!await_relay(j)) {
-		log_err("the peer is entered, but no relay has started: start ddb-relay.service, or restart a `ddb up` "
-		        "of an earlier version");
+		log_err("the region was added, but no relay has started: start ddb-relay.service, or restart a `ddb "
+		        "up` of an earlier version");
 		return DDB_EXIT_INCOMPLETE;
 	}
 	do
 		peer_check_run(j->rpc, j->peer, &check);
 	while (check.why != NULL && !check.stranger && rpc_retry(j->rpc, &w));
 	if (check.stranger) {
-		log_info("region %s answers, but does not know this one yet; run `ddb region add %s URL` there",
+		log_info("region %s responds, but does not know this one yet; run `ddb region add %s URL` there",
 		         j->peer, j->cluster.region);
 	} else if (check.why != NULL) {
-		log_err("the peer is entered, but cannot be used yet: %s", check.why);
+		log_err("the region was added, but cannot be used yet: %s", check.why);
 		log_info("note: it stays in the cluster file; `ddb region list` tests it again, `ddb region add` "
-		         "replaces it, and `ddb region remove %s` takes it out",
+		         "replaces it, and `ddb region remove %s` removes it",
 		         j->peer);
 		code = DDB_EXIT_INCOMPLETE;
 	}
@@ -300,7 +300,7 @@ static int add(void *job)
 		return DDB_EXIT_IO;
 	if (!stopped && here_has_relay(j->home, &j->cluster))
 		return test_peer(j);
-	log_info("note: no relay runs on this host, so the peer was not tested");
+	log_info("note: no relay runs on this host, so the remote region was not tested");
 	return DDB_EXIT_DONE;
 }
 
@@ -329,7 +329,8 @@ static int refuse_replica(const struct region_job *j, const char *table)
 	if (r == RESULT_OK && admin_global_answer(m.body, &state)) {
 		global_init(&g, state.definition);
 	} else if (r != RESULT_NO_TABLE) {
-		log_err("table %s: autoadmin does not say where its replicas are (%s)", table, result_info(r)->name);
+		log_err("table %s: cannot get the list of its regions from autoadmin (%s)", table,
+		        result_info(r)->name);
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	member = global_is(&g) ? global_member(&g, bytes_str(j->peer)) : NULL;
@@ -463,7 +464,8 @@ static void check_cacert(const struct opt_usage *usage, const char *path)
 	found = pem.n > 0 && memmem(pem.p, pem.n, mark, strlen(mark)) != NULL;
 	buf_fini(&pem);
 	if (!found)
-		opt_fail(usage, "--cacert: %s has no certificate in PEM form; give the peer's certificate, not a key",
+		opt_fail(usage,
+		         "--cacert: %s has no certificate in PEM form; give the remote region's certificate, not a key",
 		         path);
 }
 
@@ -483,7 +485,7 @@ static int run_region_verb(struct region_job *j, const struct verb *v)
 	int code;
 
 	if (v->operands_max == 1 && cluster_peer(&j->cluster, j->peer) == NULL) {
-		log_err("region %s is not a peer of this cluster; `ddb region list` shows the peers", j->peer);
+		log_err("region %s is not a remote region of this cluster; `ddb region list` shows them", j->peer);
 		return DDB_EXIT_NEGATIVE;
 	}
 	j->rpc = rpc_open(j->home, &j->cluster);

@@ -51,7 +51,7 @@ static int log_split_failure(const struct split_job *j, enum result r, struct by
 	else if (text.n > 0)
 		log_err("%s: %.*s", j->table, BYTES_ARG(text));
 	else
-		log_err("%s: the control plane does not answer (%s)", j->table, result_info(r)->name);
+		log_err("%s: autoadmin does not respond (%s)", j->table, result_info(r)->name);
 	return split_exit_code(r);
 }
 
@@ -106,7 +106,7 @@ static int request_split(struct split_job *j, uint64_t *group, struct bytes key,
 	if (r != RESULT_OK)
 		code = log_split_failure(j, r, m.text);
 	else if (!attr_u64(m.body, "Group", UINT64_MAX, group) || *group == 0)
-		code = log_split_failure(j, RESULT_INTERNAL, BYTES_LIT("the control plane's answer is malformed"));
+		code = log_split_failure(j, RESULT_INTERNAL, BYTES_LIT("the response from autoadmin is malformed"));
 	else if (m.text.n > 0)
 		log_progress("%s: partition %llu waits: %.*s", j->table, (unsigned long long)*group, BYTES_ARG(m.text));
 	*more = m.more != 0;

@@ -107,7 +107,7 @@ static bool others_answer(const struct rescue *r)
 	end_ms = clock_ms() + CONNECT_MS;
 	for (size_t i = 0; i < c->nodes_n; i++) {
 		if (fd[i] >= 0 && is_connected(fd[i], end_ms)) {
-			log_err("node %s answers at %s", c->nodes[i].name, c->nodes[i].addr);
+			log_err("node %s is still reachable at %s", c->nodes[i].name, c->nodes[i].addr);
 			any = true;
 		}
 		if (fd[i] >= 0)
@@ -136,12 +136,14 @@ static int check(const struct rescue *r)
 	for (size_t i = 0; i < r->cluster.nodes_n; i++)
 		has_node |= rescue_home_has_node(r->home, &r->cluster.nodes[i]);
 	if (!has_node) {
-		log_err("%s has no node with its files; rescue another host, or see `ddb-archive recover`", r->home);
+		log_err("%s does not contain the files of any node; rescue another host, or see `ddb-archive recover`",
+		        r->home);
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	if (others_answer(r)) {
-		log_err("a rescue is for hosts that are lost for good, and drops what only they have; start this host "
-		        "with `ddb up`, or if the cluster has no quorum even then, stop the others first");
+		log_err("use a rescue only if the other hosts are lost for good, as it discards data that only they "
+		        "have; start this host with `ddb up`, or if the cluster has no quorum even then, stop the "
+		        "others first");
 		return DDB_EXIT_NEGATIVE;
 	}
 	return 0;
@@ -168,7 +170,7 @@ static int check_archive(const struct rescue *r)
 	if (r->dry_run || url == NULL)
 		return 0;
 	if (r->keep_old_hosts) {
-		log_info("--keep-old-hosts: the archive %s gets no fence, and so stops no old host", url);
+		log_info("--keep-old-hosts: the archive %s is not fenced, so old hosts can still write to it", url);
 		return 0;
 	}
 	if (!r->stop_old_hosts)
@@ -182,14 +184,15 @@ static int check_archive(const struct rescue *r)
 		return DDB_EXIT_NEGATIVE;
 	}
 	if (code == ARCHIVE_LATE)
-		log_warn("the watch of the archive %s has not ended within %d s", url, ARCHIVE_MS / 1000);
+		log_warn("the check for other writers to the archive %s did not finish within %d s", url,
+		         ARCHIVE_MS / 1000);
 	else if (code == DDB_EXIT_INCOMPLETE)
 		log_warn("the archive %s has no heartbeat of this cluster, so it cannot show whether other hosts still "
 		         "run",
 		         url);
 	else
 		log_warn("the archive %s could not be read", url);
-	log_warn("it is NOT KNOWN whether other hosts still write to the archive, and the rescue goes on without a "
+	log_warn("it is NOT KNOWN whether other hosts still write to the archive, and the rescue continues without a "
 	         "fence there; make sure that the old hosts are stopped: see OLD HOSTS in ddb-rescue(1)");
 	return 0;
 }
@@ -232,9 +235,9 @@ static int print_report(const struct rescue *r, const char *dir)
 static int confirm(const struct rescue *r, bool has_losses)
 {
 	if (has_losses && !r->accept_loss) {
-		log_err("this host lacks parts of tables, which the report names; if other hosts still have their "
-		        "disks, start all hosts, or rescue one that has these parts; otherwise go on without them by "
-		        "--accept-loss");
+		log_err("this host is missing the parts of tables listed in the report; if other hosts still have "
+		        "their disks, start all hosts, or rescue one that has these parts; or use --accept-loss to "
+		        "continue without them");
 		return DDB_EXIT_INCOMPLETE;
 	}
 	if (r->yes || r->dry_run)
@@ -258,8 +261,8 @@ static void fence_archive(const char *home)
 
 	if (home_has(home, HOME_RESCUE_FENCE) && cluster_load(home, &c) == 0 && c.archive.url != NULL &&
 	    home_read_line(home, HOME_RESCUE_PREDECESSOR, id, sizeof id) && run_archive(home, words) != 0)
-		log_warn("the archive %s is not fenced yet, so it stops no old host; the new cluster fences it as soon "
-		         "as it runs and reaches it",
+		log_warn("the archive %s is not fenced yet, so old hosts can still write to it; the new cluster fences "
+		         "it as soon as it runs and reaches it",
 		         c.archive.url);
 	cluster_fini(&c);
 }
@@ -270,7 +273,7 @@ static int finish(const struct rescue *r, bool reports)
 	int code;
 
 	if (saved == NULL) {
-		log_err("the rescue is unfinished; remove the cause, and run `ddb rescue` again");
+		log_err("the rescue is unfinished; fix the cause, and run `ddb rescue` again");
 		return DDB_EXIT_IO;
 	}
 	fence_archive(r->home);

@@ -169,7 +169,7 @@ bool handover_exec_take(struct handover *h, bool *trial)
 	ok = opt_u64(getenv(variable), &fd) && fd > STDERR_FILENO && fd <= INT_MAX &&
 	     file_read_fd((int)fd, &record) == 0 && close((int)fd) == 0 && handover_get(buf_view(&record), h);
 	if (!ok)
-		log_err("%s names no hand-over of a supervisor; unset that variable", variable);
+		log_err("%s is set, but this is not a handover between supervisors; unset that variable", variable);
 	else if (!*trial)
 		handover_each_fd(h, close_at_exec);
 	unsetenv(variable);

@@ -52,7 +52,7 @@ static bool add_operand(struct job *j, const char *operand)
 
 	j->named |= equals != NULL;
 	if (node == NULL || cluster_host(&j->cluster, name) == NULL) {
-		log_err("%s: %s/cluster has no host of that name", operand, j->home);
+		log_err("%s: %s/cluster does not list a host with that name", operand, j->home);
 	} else if (join_moves_find(&j->wanted, bytes_str(name)) != NULL) {
 		log_err("%s: host %s is given twice", operand, name);
 	} else if (!parse_addr(equals != NULL ? equals + 1 : operand, node->addr, &at)) {
@@ -157,8 +157,8 @@ static int say_refusal(const struct job *j, const struct join_move *own, enum re
 	char *text;
 
 	if (r == RESULT_NOT_SUPPORTED || r == RESULT_UNKNOWN_VERB) {
-		log_err("not all hosts can follow a new address (%.*s); nothing was changed, so deploy this version "
-		        "first",
+		log_err("some hosts do not support address changes (%.*s); nothing was changed.  Deploy this version "
+		        "to all hosts first",
 		        BYTES_ARG(why));
 		return DDB_EXIT_USAGE;
 	}
@@ -202,7 +202,7 @@ static int move_self(const struct job *j, const struct join_move *own)
 
 	if (lock < 0) {
 		if (code == DDB_EXIT_BUSY)
-			log_err("a host must be down to change its address; nothing was changed");
+			log_err("a host must be down to change its address; nothing was changed.  Stop it first");
 		return code;
 	}
 	up_leftovers_await(j->home);
@@ -299,7 +299,8 @@ static int run(struct job *j, char **operands, int n)
 
 	j->self = host_cert_self(j->home, &j->cluster);
 	if (j->self == NULL || !home_has(j->home, "started")) {
-		log_err("%s is no host that `ddb init` or `ddb join` has started; see ddb-address(1)", j->home);
+		log_err("%s is not the home of a host started by `ddb init` or `ddb join`; see ddb-address(1)",
+		        j->home);
 		return DDB_EXIT_USAGE;
 	}
 	if (join_file_say_removed(j->home))

@@ -121,12 +121,13 @@ static int make_home(struct enrol *e)
 	int code;
 
 	if (home_has(e->home, "started")) {
-		log_err("%s has lost its file `cluster`; copy that of another host, or delete the home to join again",
+		log_err("%s has lost its file `cluster`; copy the file from another host, or delete the home to join "
+		        "again",
 		        e->home);
 		return DDB_EXIT_USAGE;
 	}
 	if (!e->is_init && !e->has_token) {
-		log_err("a token is missing; `ddb token` on a host of the cluster makes one");
+		log_err("a token is missing; to create one, run `ddb token` on a host of the cluster");
 		return DDB_EXIT_USAGE;
 	}
 	code = up_level_check_features(&e->up, true);
@@ -285,9 +286,10 @@ static bool is_host_name(const char *name)
 static void check_host(struct enrol *e, const struct opt_usage *usage, const struct given *g)
 {
 	if (e->zone == NULL)
-		opt_fail(usage, "--zone is missing; hosts that may fail together, as those of one rack, share a zone");
+		opt_fail(usage, "--zone is missing; give the same zone to hosts that may fail together, such as those "
+		                "in one rack");
 	if (!is_host_name(e->zone) || (e->name != NULL && !is_host_name(e->name)))
-		opt_fail(usage, "a zone or a name has 1 to %d letters, digits and . - _", NAME_BYTES_MAX);
+		opt_fail(usage, "--zone and --name must have 1 to %d letters, digits and . - _", NAME_BYTES_MAX);
 	if (e->is_init && g->addr == NULL)
 		opt_fail(usage, "--addr is missing: the address or name at which other hosts reach this one");
 	if (g->addr != NULL && !join_list_parse_addr(bytes_str(g->addr), &e->addr))
@@ -303,7 +305,7 @@ static void choose_hosts(struct enrol *e, const struct opt_usage *usage, const c
 	const char *why;
 
 	if (via == NULL && e->has_token && !e->token.pinned && !e->is_init)
-		opt_fail(usage, "a shared secret names no host; add --via HOST");
+		opt_fail(usage, "a shared secret does not say which host to contact; add --via HOST");
 	if (via == NULL)
 		return;
 	if (e->is_init && !e->has_token)

@@ -151,7 +151,8 @@ static void exchange(struct attempt *a, struct join_link *l, const struct endpoi
 	    !join_link_receive(l, JOIN_LINK_ANSWER_BYTES_MAX, ANSWER_MS, &type, &body))
 		note(a, host, BUSY, 0, bytes_str(l->why));
 	else if (type != MSG_admitted || !msg_get_admitted(body, &m, MSG_VERSION))
-		note(a, host, UNPROVEN, DDB_EXIT_USAGE, BYTES_LIT("its answer is of another version of ddb"));
+		note(a, host, UNPROVEN, DDB_EXIT_USAGE,
+		     BYTES_LIT("its response comes from a different version of ddb"));
 	else
 		judge(a, host, &ends, &m);
 	buf_fini(&request);
@@ -250,7 +251,7 @@ static int ask_until_over(struct attempt *a)
 		log_err("%.*s; a new cluster starts only when `ddb join` waits on all other hosts of --via",
 		        BYTES_ARG(a->why));
 	else
-		log_err("no host of the cluster can be reached: %.*s; see that ddb runs there and that the port is "
+		log_err("no host of the cluster can be reached: %.*s; check that ddb runs there and that the port is "
 		        "open, or name another host with --via",
 		        BYTES_ARG(a->why));
 	return DDB_EXIT_UNAVAILABLE;

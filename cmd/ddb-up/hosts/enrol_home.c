@@ -71,7 +71,7 @@ static int await_addr(const struct endpoint *host, bool all_free, struct wait w,
 	for (int port = host->port; all_free && port < host->port + JOIN_LIST_PORTS; port++) {
 		errno = try_port(&addr, n, port);
 		if (errno != 0) {
-			log_err("%s, port %d: %m; a host needs %d free ports, and HOST:PORT names the first",
+			log_err("%s, port %d: %m; a host needs %d free ports, starting at the PORT of HOST:PORT",
 			        host->host, port, JOIN_LIST_PORTS);
 			return DDB_EXIT_USAGE;
 		}
@@ -181,11 +181,13 @@ int enrol_home_enter(struct enrol *e, const struct msg_admitted *m)
 	    join_list_apply(list.hosts, &c))
 		self = cluster_host_with(&c, e->key);
 	if (self == NULL) {
-		log_err("the cluster has sent a file that this version cannot use%s%.*s; use the version of its hosts",
+		log_err("the cluster has sent a file that this version cannot use%s%.*s; install the version that its "
+		        "hosts run",
 		        why.n > 0 ? ": " : "", BYTES_ARG(why));
 		code = DDB_EXIT_USAGE;
 	} else if (!store_admission(e, m, &c, self)) {
-		log_err("this host is admitted, but its home is incomplete; mend that, and repeat the command");
+		log_err("this host is admitted, but its home is incomplete; fix the error above, and repeat the "
+		        "command");
 		code = DDB_EXIT_IO;
 	} else {
 		warn_of_node_name(&c, self->name);
@@ -222,8 +224,8 @@ int enrol_home_check(struct enrol *e, const struct cluster *c)
 	}
 	if ((e->name != NULL && strcmp(e->name, n->name) != 0) || strcmp(e->zone, n->zone) != 0 ||
 	    (e->addr.port != 0 && (!cluster_is_at(n->addr, e->addr.host) || e->addr.port != at.port))) {
-		log_err("%s is host %s in zone %s at %s, port %d; `ddb up -d` starts it, and `ddb address` changes "
-		        "its address, but nothing changes its name or zone",
+		log_err("%s is host %s in zone %s at %s, port %d; `ddb up -d` starts it, and `ddb address` changes its "
+		        "address, but its name and zone cannot be changed",
 		        e->home, n->name, n->zone, at.host, at.port);
 		return DDB_EXIT_USAGE;
 	}

@@ -60,10 +60,10 @@ void enrol_service_check(const struct enrol *e, const struct opt_usage *usage)
 		opt_fail(usage,
 		         "--service has its home in " HOME_INSTALLED "; leave out --home, and mount the disk there");
 	if (privilege_caller() != 0)
-		opt_fail(usage, "--service enables units of systemd; run it as root");
+		opt_fail(usage, "--service enables systemd units; run it as root");
 	if (!home_installed_has_systemd())
-		opt_fail(usage, "--service needs systemd, which does not run here; other managers start this command "
-		                "with --foreground");
+		opt_fail(usage, "--service needs systemd, which is not running here; with another service manager, use "
+		                "--foreground");
 }
 
 void enrol_service_suggest(const struct enrol *e)
@@ -203,7 +203,8 @@ int enrol_service_check_running(struct enrol *e)
 	if (code == 0)
 		code = cluster_load(e->home, &c) == 0 ? enrol_home_check(e, &c) : home_say_away(e->home);
 	if (code == 0 && !has_given_keys(e)) {
-		log_err("this host runs with other keys; run `ddb down --home %s`, and repeat the command", e->home);
+		log_err("this host is running with different keys; run `ddb down --home %s`, and repeat the command",
+		        e->home);
 		code = DDB_EXIT_BUSY;
 	}
 	cluster_fini(&c);
@@ -264,14 +265,14 @@ int enrol_service_enable(const struct enrol *e)
 	if (code == 0 && home_write_line(e->home, ENROL_SHARED_TIMERS, "") != 0)
 		code = DDB_EXIT_IO;
 	if (code != 0) {
-		log_err("this host runs, but its service is not set up; mend that, and repeat the command");
+		log_err("this host runs, but its service is not set up; fix the error above, and repeat the command");
 		return code;
 	}
 	if (!run_as_root(SYSTEMCTL("enable", "--now", UNITS))) {
-		log_err("the host is made, but a unit has not started; mend what `systemctl status ddb ddb-canary` "
-		        "shows, and repeat the command");
+		log_err("the host is set up, but a unit has not started; fix the error that `systemctl status ddb "
+		        "ddb-canary` shows, and repeat the command");
 		return DDB_EXIT_UNAVAILABLE;
 	}
-	log_info("ddb.service, the canary and the timers run, and start at each boot");
+	log_info("ddb.service, the canary and the timers are running, and start at each boot");
 	return 0;
 }

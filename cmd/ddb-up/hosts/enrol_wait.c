@@ -121,7 +121,7 @@ static void say_unreached(const char *home, const struct cluster_node *n, bool w
 		        "another --addr and a new token",
 		        n->addr, JOIN_LIST_PORTS, n->name);
 	else
-		log_err("this host serves, but its node %s has not come up; see %s/log/node-%s.log", n->name, home,
+		log_err("this host is running, but its node %s has not come up; see %s/log/node-%s.log", n->name, home,
 		        n->name);
 }
 

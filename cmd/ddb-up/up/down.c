@@ -61,8 +61,8 @@ static int stop_supervisor(const char *home, bool all, struct compat_process *p,
 		code = DDB_EXIT_INCOMPLETE;
 	} else {
 		if (is_service)
-			log_info("ddb.service has stopped; `systemctl start ddb` starts it, as does a boot while it is "
-			         "enabled");
+			log_info("ddb.service has stopped; `systemctl start ddb` starts it again, and so does a reboot "
+			         "if it is enabled");
 		code = report_unarchived(home, all);
 	}
 	compat_process_close(p);
@@ -88,8 +88,8 @@ static int report_no_supervisor(const char *home, bool all, uint64_t wait_ms)
 	int code = DDB_EXIT_DONE;
 
 	if (!have_daemons_ended(home, all, wait_ms)) {
-		log_err("daemons of %s run, but no supervisor holds its ddb.pid; send SIGTERM to their `ddb up`, or to "
-		        "each one if they were started without it",
+		log_err("daemons of %s are running, but no supervisor holds its ddb.pid; send SIGTERM to their `ddb "
+		        "up`, or to each one if they were started without it",
 		        home);
 		return DDB_EXIT_INCOMPLETE;
 	}

@@ -177,7 +177,7 @@ static void warn_of_access_key(const char *home)
 	struct access_seal seal;
 
 	if (access_seal_read(home, &seal, why) < 0)
-		log_warn("the keys of users and sessions are refused: %s", why);
+		log_warn("the access keys of users and sessions will be rejected: %s", why);
 	explicit_bzero(&seal, sizeof seal);
 }
 

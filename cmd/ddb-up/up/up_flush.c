@@ -50,10 +50,9 @@ int up_flush_report(const char *home)
 	hosts = cluster_load(home, &c) == 0 && here_lacks_some(home, &c) && c.hosts_n != 1;
 	cluster_fini(&c);
 	if (hosts) {
-		log_warn(
-			"this host could not archive the last writes: %s.  Other hosts do that while most of them run, "
-			"and otherwise after the next start",
-			why);
+		log_warn("this host could not archive the last writes: %s.  The other hosts archive them if a majority "
+		         "is running, or else after the next start",
+		         why);
 		return DDB_EXIT_DONE;
 	}
 	log_err("the last writes could not be archived: %s.  The nodes have them, so keep %s; they are archived after "

@@ -134,7 +134,7 @@ static void on_tick(uv_timer_t *t)
 		return;
 	uv_timer_stop(t);
 	if (is_settled(u, &why)) {
-		log_info("the supervisor goes on with the program in %s", s->request.dir);
+		log_info("the supervisor is switching to the program in %s", s->request.dir);
 		up_scrub_interrupt(u);
 		up_size_interrupt(u);
 		up_seeder_interrupt(u);

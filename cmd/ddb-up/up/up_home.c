@@ -66,7 +66,7 @@ int up_home_identify(struct up *u, const char *home)
 	const char *region = u->region;
 
 	if (!up_home_is_region(region)) {
-		log_err("region \"%s\": letters, digits and - only", region);
+		log_err("region \"%s\": a name may contain letters, digits and - only", region);
 		return DDB_EXIT_USAGE;
 	}
 	if (u->account != NULL && !cluster_is_account(u->account)) {
@@ -220,8 +220,8 @@ static void warn_of_conversion(const struct up *u)
 		free(store);
 	}
 	if (old)
-		log_warn("%s was made by an earlier version; its stores get a new format now, which that version "
-		         "refuses",
+		log_warn("%s was made by an earlier version; its data files now get a new format, which that version "
+		         "cannot open",
 		         u->home);
 }
 
@@ -328,8 +328,8 @@ void up_home_make_room(const char *home)
 		char *path = mem_fmt("%s/%s/reserve", home, e->d_name);
 
 		if (bytes_starts(bytes_str(e->d_name), BYTES_LIT("node-")) && unlink(path) == 0)
-			log_warn("the disk is full, so the start uses the space of %s; delete items or tables, or add "
-			         "disk space",
+			log_warn("the disk is full, so the reserve file %s was deleted to make room; delete items or "
+			         "tables, or add disk space",
 			         path);
 		free(path);
 	}
@@ -376,8 +376,8 @@ int up_home_prepare(struct up *u)
 		if (code == 0)
 			code = make_cluster(u, u->replicas != 0 ? u->replicas : 3);
 		if (code == 0 && up_service_is(getpid()))
-			log_warn("%s had no cluster, so this start makes a new, empty one; to join another instead, "
-			         "run `systemctl stop ddb`, empty that directory, and run `ddb join TOKEN --service`",
+			log_warn("%s had no cluster, so ddb makes a new, empty one; to join another instead, run "
+			         "`systemctl stop ddb`, empty that directory, and run `ddb join TOKEN --service`",
 			         u->home);
 		break;
 	default:

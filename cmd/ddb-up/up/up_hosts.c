@@ -117,7 +117,7 @@ int up_hosts_first_life(struct up *u, bool new_cluster)
 		return 0;
 	}
 	if (new_cluster && served) {
-		log_err("--new-cluster: the cluster of %s has served already", u->home);
+		log_err("--new-cluster: the cluster of %s has served already; start it without this option", u->home);
 		return DDB_EXIT_USAGE;
 	}
 	u->first_life = !served && (new_cluster || !u->hosts);

@@ -46,7 +46,7 @@ static bool becomes_free(int fd, int lock, uint64_t limit_ms)
 void up_leftovers_await(const char *home)
 {
 	if (!becomes_free(open_run(home), LOCK_EX, WAIT_MS))
-		log_warn("%s: a process of the last run has not ended within %d s", home, WAIT_MS / 1000);
+		log_warn("%s: a process of the previous run has not exited within %d s", home, WAIT_MS / 1000);
 }
 
 bool up_leftovers_node_has_ended(const char *home, const char *node)

@@ -39,7 +39,7 @@ static void allow_origin(const struct opt_usage *usage, struct origin_check *g, 
 	char *origin = mem_fmt("%s%.*s", scheme, (int)(given[n - 1] == '/' ? n - 1 : n), given);
 
 	if (!origin_check_is_origin(origin))
-		opt_fail(usage, "-cors %s: not of the form [http[s]://]HOST[:PORT], and not a lone *", given);
+		opt_fail(usage, "-cors %s: not of the form [http[s]://]HOST[:PORT], or * by itself", given);
 	if (g->origins.n == OPT_LIST_MAX)
 		opt_fail(usage, "-cors: more than %d origins; a host without a scheme counts twice", OPT_LIST_MAX);
 	g->origins.v[g->origins.n++] = origin;
@@ -109,7 +109,7 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 	buf_fmt(out, "SharedDb:\t%s\n", u->shared_db || !u->cluster.isolated ? "true" : "false");
 	buf_fmt(out, "CorsParams:\t%s\n\n", l->cors != NULL ? l->cors : "null");
 	if (u->detach)
-		log_info("warnings about requests that DynamoDB would refuse go to %s/log/router.log", u->home);
+		log_info("warnings about requests that DynamoDB would reject go to %s/log/router.log", u->home);
 }
 
 static void set_flags(const struct local *l, struct up *u)

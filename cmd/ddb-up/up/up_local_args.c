@@ -78,7 +78,7 @@ static void ignore_word(struct up_local_args *a, const struct opt *theirs, const
 	while (*name != '\0' && !isalpha((unsigned char)*name))
 		name++;
 	if (find_option(theirs, name) != NULL)
-		WARN(a, "\"%s\" is ignored, because it is no option; did you mean -%s, with a plain hyphen?", word,
+		WARN(a, "\"%s\" is ignored, because it is not an option; did you mean -%s, with a plain hyphen?", word,
 		     name);
 	else
 		WARN(a, "\"%s\" is ignored, because it is neither an option nor the value of one", word);

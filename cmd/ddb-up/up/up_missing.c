@@ -119,7 +119,7 @@ void up_missing_tell(const struct up *u)
 
 	up_missing_show_logs(u);
 	up_missing_list(u, &who);
-	log_err("%.*s did not start, but the other processes serve and stay up.  Mend the cause: the supervisor keeps "
+	log_err("%.*s did not start, but the other processes keep running.  Fix the cause: the supervisor keeps "
 	        "trying, and `ddb status%s` shows the result",
 	        BYTES_ARG(who), option);
 	buf_fini(&who);

@@ -68,7 +68,7 @@ static int raise_level(const struct up *u)
 		return DDB_EXIT_IO;
 	}
 	if (WIFEXITED(status) && WEXITSTATUS(status) == DDB_EXIT_NEGATIVE)
-		log_err("start the cluster without --regions for that, stop it, and then give --regions again");
+		log_err("to fix that, start the cluster without --regions, stop it, and then give --regions again");
 	return WIFEXITED(status) ? WEXITSTATUS(status) : DDB_EXIT_UNAVAILABLE;
 }
 

@@ -242,7 +242,7 @@ static void on_stuck(uv_timer_t *t)
 	}
 	for (size_t i = 0; i < u->children_n; i++)
 		if (u->children[i].phase == u->phase && u->children[i].pid > 0)
-			log_warn("%s does not exit; killing it", u->children[i].name);
+			log_warn("%s did not exit in time; killing it", u->children[i].name);
 	signal_all(u, u->phase, u->phase, SIGKILL);
 }
 
@@ -387,7 +387,7 @@ static void follow_cluster(struct up *u)
 		up_child_start(up_add_archive(u));
 	}
 	if (up_wants_relay(u) && !revive(u, "relay")) {
-		log_info("the cluster has a peer now, so the relay starts");
+		log_info("the cluster has a remote region now, so the relay starts");
 		up_child_start(up_add_relay(u));
 	}
 	for (size_t i = 0; i < u->children_n; i++) {
@@ -396,7 +396,7 @@ static void follow_cluster(struct up *u)
 		if (c->removed || !is_gone(u, c))
 			continue;
 		if (c->phase == UP_RELAY)
-			log_info("the cluster has no peer any more, so the relay stops");
+			log_info("the last remote region was removed, so the relay stops");
 		else
 			log_info("%s is no longer in the cluster file", c->name);
 		up_child_retire(c);
@@ -491,7 +491,7 @@ static bool stays_for_others(struct up *u)
 	free(notice);
 	if (!stays)
 		return false;
-	log_warn("this host stays up, but the cluster serves no request until then");
+	log_warn("this host stays up, but the cluster cannot serve requests until then");
 	if (u->probe > 0)
 		kill(u->probe, SIGKILL);
 	on_serving(u);
@@ -552,7 +552,7 @@ static void on_slow_start(uv_timer_t *t)
 		return;
 	if (late && (u->wait_ms > 0 || u->detach || refusal != 0)) {
 		up_missing_show_logs(u);
-		log_err("giving up; the logs are in %s/log", u->home);
+		log_err("the cluster was not ready in time; the logs are in %s/log", u->home);
 		up_run_give_up(u, refusal != 0 ? refusal : DDB_EXIT_UNAVAILABLE);
 	}
 }
@@ -570,7 +570,7 @@ static void start_watchers(struct up *u)
 	uv_fs_event_init(&u->loop, &u->changes);
 	u->changes.data = u;
 	if (uv_fs_event_start(&u->changes, on_change, u->home, 0) != 0)
-		log_warn("%s cannot be watched: nodes that are added start with the next `ddb up`", u->home);
+		log_warn("cannot watch %s for changes, so new nodes will not start until the next `ddb up`", u->home);
 	uv_timer_init(&u->loop, &u->patience);
 	u->patience.data = u;
 	uv_timer_start(&u->patience, on_slow_start, MIN(start_limit_ms(u), PATIENCE_MS), PATIENCE_MS);

@@ -61,7 +61,7 @@ TEST(a_section_is_read_alone)
 TEST(a_malformed_file_is_refused_without_quoting_it)
 {
 	static const char *const cases[][2] = {
-		{ "AKIA1 hush\n", "this is no credentials file" },
+		{ "AKIA1 hush\n", "this is not a credentials file" },
 		{ "[a]\nregion = x\n", "there is no key in it" },
 		{ "[a]\naws_access_key_id = AKIA1\nhush\n", "line 3: this is neither" },
 		{ "[a]\naws_access_key_id = AKIA1\n", "line 1: the secret access key is missing" },
@@ -74,9 +74,9 @@ TEST(a_malformed_file_is_refused_without_quoting_it)
 		{ HEAD USER "}\n", "line 2: the export is cut off" },
 		{ HEAD KEY "}\n{\"end\":2}\n", "line 3: the export had 2" },
 		{ HEAD "{\"end\":0}\n" KEY "}\n", "line 3: there is more" },
-		{ HEAD KEY ",\"boundary\":{}}\n", "line 2: this is no user" },
-		{ HEAD KEY ",\"policies\":{\"p\":{}}}\n", "line 2: this is no user" },
-		{ HEAD KEY ",\"expires\":\"1970-01-01T00:00:00Z\"}\n", "line 2: this is no user" },
+		{ HEAD KEY ",\"boundary\":{}}\n", "line 2: this is not a user" },
+		{ HEAD KEY ",\"policies\":{\"p\":{}}}\n", "line 2: this is not a user" },
+		{ HEAD KEY ",\"expires\":\"1970-01-01T00:00:00Z\"}\n", "line 2: this is not a user" },
 		{ HEAD USER ",\"policies\":{\"p\":{}}}\n", "line 2: policy p: " },
 	};
 	char out[ACCESS_WHY_MAX];
