@@ -78,7 +78,7 @@ static void check_operation(const char *wanted, struct bytes known)
 	while (known.n > 0)
 		if (text_eq_any_case(text_take_until(&known, ' '), bytes_str(wanted)))
 			return;
-	log_warn("--op %s: there is no such operation; ddb-router(8) lists them", wanted);
+	log_warn("--op %s: there is no such operation; ddb-differences(7) lists them", wanted);
 }
 
 /* --- one round */
