@@ -114,7 +114,7 @@ setup_file() {
 	local update='{"TableName":"spared","DeletionProtectionEnabled":false,"AttributeDefinitions":[{"AttributeName":"NAME","AttributeType":"N"}]}'
 	post CreateTable "$(with_spare spared)" | jq -e '.TableDescription.AttributeDefinitions | map(.AttributeName) == ["id"]'
 	post UpdateTable "${update/NAME/other}" | jq -e .TableDescription
-	run -0 grep -cE 'table spared: no key uses the attribute "(spare|other)".* DynamoDB would reject' "$DDB_HOME/log/router.log"
+	run -0 grep -cE 'table spared: no key schema uses the attribute "(spare|other)".* DynamoDB would reject' "$DDB_HOME/log/router.log"
 	assert_output 2
 	assert grep -qF "$DDB_HOME/log/router.log" "$TEMP/up.log"
 	run ddb status

@@ -56,7 +56,7 @@ teardown() {
 	run -0 post ImportTable "$(with_spare imported |
 		jq '{TableCreationParameters: del(.StreamSpecification), InputFormat: "DYNAMODB_JSON", S3BucketSource: {S3Bucket: "files"}}')"
 	ddb import "$(jq -er .ImportTableDescription.ImportArn <<<"$output")"
-	assert grep -q 'table imported: no key uses' "$DDB_HOME/log/router.log"
+	assert grep -q 'table imported: no key schema uses' "$DDB_HOME/log/router.log"
 	ddb down
 
 	DDB_HOME_WANTED=$DDB_HOME cluster_start --any-key

@@ -159,7 +159,7 @@ kill_all() {
 	run -0 ddb env
 	assert_line "export DDB_HOME='$first'"
 	run -2 ddb down
-	assert_output --partial "a cluster runs in memory; for that one, give --home $first"
+	assert_output --partial "a cluster runs in memory; to use that cluster, give --home $first"
 	DDB_HOME=$TEMP/named run -2 ddb env
 	up
 	DDB_HOME='' run -2 ddb env

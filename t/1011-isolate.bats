@@ -46,7 +46,7 @@ as() { # KEY REGION COMMAND...
 	for command in 'load orders orders.jsonl orders.jsonl' 'reset --seed orders.jsonl' 'call ListTables'; do
 		# shellcheck disable=SC2086
 		run -0 as ann "$AWS_REGION" ddb $command --home "$DDB_HOME"
-		assert_equal "$(grep -c "uses the home's key, not ann" <<<"$output")" 1
+		assert_equal "$(grep -c "uses the home's access key, not ann" <<<"$output")" 1
 	done
 	run -0 as "$AWS_ACCESS_KEY_ID" eu-west-3 ddb tables --home "$DDB_HOME"
 	assert_line --partial 'give --region eu-west-3'

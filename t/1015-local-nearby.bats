@@ -58,7 +58,7 @@ advice_lists() { # TABLES
 	advice_lists orders
 	for command in status env down; do
 		run -2 elsewhere ddb "$command"
-		assert_output --partial "\`ddb local\` runs; for that one, give --home '$DDB_HOME'"
+		assert_output --partial "\`ddb local\` runs; to use that cluster, give --home '$DDB_HOME'"
 	done
 	ddb down
 	run -2 elsewhere ddb status

@@ -490,7 +490,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	run -0 --separate-stderr ddb dump t
 	assert_equal "${#lines[@]}" 2
 	# shellcheck disable=SC2154  # run sets it
-	assert_equal "$stderr" $'ddb: t: without its time to live: AccessDeniedException: not you\nddb: t: without its tags: AccessDeniedException: not you'
+	assert_equal "$stderr" $'ddb: t: continuing without its time to live, which cannot be read: AccessDeniedException: not you\nddb: t: continuing without its tags, which cannot be read: AccessDeniedException: not you'
 	# Tags that the service gives cannot be asked for.
 	answers "200 $table" "$NO_TTL" '200 {"Tags":[{"Key":"aws:stack","Value":"x"}],"NextToken":"n"}' '200 {"Tags":[{"Key":"a","Value":"b"}]}' \
 		'200 {"Items":[],"Count":0}'

@@ -91,5 +91,5 @@ requests() {
 	leaving=$(table Table DELETING)
 	answers "$(table TableDescription)" "${leaving/ACTIVE/DELETING}" "$(table Table)"
 	run -1 ddb drop notes --yes
-	assert_output --partial 'it was kept as the last copy'
+	assert_output --partial 'ddb kept it as the last copy'
 }

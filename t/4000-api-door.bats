@@ -347,11 +347,11 @@ readable() {
 	openssl req -x509 -newkey rsa:2048 -passout pass:horse -days 2 -subj /CN=localhost -keyout "$dir/key" -out "$dir/cert" 2>/dev/null
 	set -- timeout 60 ddb-router --home "$DDB_HOME" --listen 127.0.0.1:0 --port-file "$dir/port" --tls-cert "$dir/cert" --tls-key "$dir/key"
 	run -9 "$@"
-	assert_output --partial "$dir/key: the key is encrypted"
+	assert_output --partial "$dir/key: the TLS key is encrypted"
 	assert_output --partial --tls-password
 	echo cow >"$dir/password"
 	run -9 "$@" --tls-password "$dir/password"
-	assert_output --partial "$dir/key: the password does not decrypt the key"
+	assert_output --partial "$dir/key: the password does not decrypt the TLS key"
 	run -2 ddb-router --home "$DDB_HOME" --tls-password "$dir/password"
 	echo horse >"$dir/password"
 	"$@" --tls-password "$dir/password" 3>&- 2>"$dir/log" &

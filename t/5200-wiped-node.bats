@@ -299,7 +299,7 @@ most_are_lost() {
 		flip $n "$position" 20
 	done
 	run -4 ddb up -d --home "$DDB_HOME" --port "$DDB_PORT"
-	assert_line --partial 'node-a, node-b: the log was damaged or wiped; without 2 of 3 nodes'
+	assert_line --partial 'node-a, node-b: the log was damaged or wiped; with fewer than 2 of 3 nodes intact'
 	assert_line --partial "copy $DDB_HOME before you do anything else"
 	assert_equal "$(grep -c 'LOST NODES' <<<"$output")" 1
 	# Nor does it begin to try again.

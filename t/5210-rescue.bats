@@ -177,7 +177,7 @@ ids() { # TABLE
 	rm "$DDB_HOME"/node-b/wal/*1.parity # it would repair the following damage
 	dd if=/dev/zero of="$(echo "$DDB_HOME"/node-b/wal/*1.seg)" bs=4096 seek=4 count=4 conv=notrunc status=none
 	DDB_FAULT=rescue.step:kill:1 run -137 ddb rescue --yes
-	assert_line --partial 'node b is left out: its log is missing, or has lost records'
+	assert_line --partial 'node b is left out of the rescue: its log is missing, or has lost records'
 	assert_equal "$(grep -c '^node ' "$DDB_HOME/cluster")" 3
 	DDB_FAULT=rescue.step:kill:2 run -137 ddb rescue --yes
 	until [ "$status" -eq 0 ]; do

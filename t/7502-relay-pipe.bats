@@ -38,7 +38,7 @@ row() { # ID [TIME]
 	assert_equal "$(jq -r '.version.region // empty' "$TEMP/rows" | uniq)" $B
 	run -0 --separate-stderr ddb-relay pull notes --region $B --since 2001-01-01
 	assert_equal "$(ids <<<"$output")" '1 2 before-'
-	assert_regex "$stderr" 'does not reach back that far'
+	assert_regex "$stderr" 'does not reach back to the requested time'
 
 	ddb split notes --at 2
 	run -0 ddb-relay push "$TEMP/rows"

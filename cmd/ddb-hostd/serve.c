@@ -154,7 +154,7 @@ static void on_ready(uv_poll_t *p, int status, int events)
 static bool watch(struct server *s, uv_poll_t *p, int fd)
 {
 	if (uv_poll_init(&s->loop, p, fd) != 0) {
-		log_err("descriptor %d cannot be watched", fd);
+		log_err("cannot add file descriptor %d to the event loop", fd);
 		return false;
 	}
 	p->data = s;

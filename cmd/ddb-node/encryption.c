@@ -53,8 +53,8 @@ int encryption_prepare(const char *home, uint32_t level, const struct identity *
 	if (!host_keys_current(home, key, &why))
 		log_err("%.*s", BYTES_ARG(why));
 	else if (*key == KEYRING_NONE && id->keys.n > 0)
-		log_err("%s is encrypted, but %s/" HOST_KEYS_FILE " is missing; give `ddb up` the key with "
-		        "--encryption-key",
+		log_err("%s is encrypted, but %s/" HOST_KEYS_FILE
+		        " is missing; give `ddb up` the host key with --encryption-key",
 		        id->dir, home);
 	else if (*key != KEYRING_NONE && level < FORMAT_LEVEL_ENCRYPTION)
 		log_err("%s/" HOST_KEYS_FILE " asks for encryption, which needs format level %u, but the cluster file "
@@ -191,7 +191,8 @@ static void end_errand(struct encryption *e, uint64_t now_us)
 		file_watch_failed(&e->watch, now_us / 1000);
 	if (r->why.n > 0 && !bytes_eq(buf_view(&r->why), buf_view(&e->said)))
 		log_warn("continuing %s: %.*s",
-		         e->o.key != KEYRING_NONE ? "with the current key" : "without encryption", BYTES_ARG(r->why));
+		         e->o.key != KEYRING_NONE ? "with the current host key" : "without encryption",
+		         BYTES_ARG(r->why));
 	if (r->follow)
 		buf_set(&e->said, buf_view(&r->why));
 	move_tally(&e->listed, &r->listed);

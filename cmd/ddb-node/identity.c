@@ -63,7 +63,7 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 		return DDB_EXIT_USAGE;
 	}
 	if (memcmp(id->cluster, cluster, 16) != 0) {
-		log_err("%s: belongs to another cluster", path);
+		log_err("%s: belongs to another cluster than the cluster file does; the node cannot start", path);
 		return DDB_EXIT_USAGE;
 	}
 	id->number = (uint32_t)number;
@@ -112,7 +112,7 @@ static int load(struct identity *id, const uint8_t cluster[16])
 	if (code == 0 && (says_disk_is_away(id, "wal") || says_disk_is_away(id, "store")))
 		code = DDB_EXIT_IO;
 	if (code == 0 && id->used && !log_exists(id->dir)) {
-		log_warn("%s: the log of incarnation %u is gone", id->dir, id->incarnation);
+		log_warn("%s: the log of incarnation %u is gone; the node must rejoin empty", id->dir, id->incarnation);
 		id->incarnation = 0;
 		id->used = false;
 	}

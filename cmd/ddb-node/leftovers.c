@@ -44,8 +44,8 @@ static void visit_leftover(void *arg, const struct home_leftover *found)
 	l->round.in_the_way |= in_the_way;
 	if (!in_the_way || !l->round.may_delete)
 		return;
-	log_warn("deleting %s: the node needs its %llu MB, and all partitions are complete without it", found->path,
-	         (unsigned long long)(found->bytes >> 20));
+	log_warn("deleting %s: the node needs its %llu MB of disk space, and no partition depends on that old data",
+	         found->path, (unsigned long long)(found->bytes >> 20));
 	delete_leftover(found->path);
 }
 

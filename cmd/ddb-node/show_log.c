@@ -82,7 +82,7 @@ int show_log_each(const char *dir, int (*each)(void *arg, const struct wal_recor
 	if (found.verdict == WAL_FAILED)
 		log_err("%s cannot be read to its end, so the newest writes are left out", dir);
 	else if (found.verdict != WAL_CLEAN)
-		log_err("%s is damaged at the positions above; the records there are left out", dir);
+		log_err("%s is damaged at the positions reported above; the damaged records are left out", dir);
 	else if (found.torn)
 		log_warn("%s ends in an incomplete record, as after a power cut; it is left out", dir);
 	*losses += found.verdict != WAL_CLEAN;

@@ -212,7 +212,7 @@ int undelete_run(char **args)
 	char *name;
 
 	if (args[0] == NULL || args[1] == NULL || args[2] == NULL) {
-		log_err(UNDELETE_OPTION " is only for the node itself");
+		log_err(UNDELETE_OPTION " is for internal use only");
 		return DDB_EXIT_USAGE;
 	}
 	poll(NULL, 0, SETTLE_MS);

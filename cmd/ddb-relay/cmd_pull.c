@@ -236,8 +236,8 @@ static int print_all(struct pull *p, uint64_t since)
 			return 0;
 		if (!p->trimmed)
 			break;
-		log_warn("the change log of region %s does not reach back that far; printing only the latest version "
-		         "of each item",
+		log_warn("the change log of region %s does not reach back to the requested time; printing only the "
+		         "latest version of each item",
 		         p->from.region);
 		code = print_scan(p, origin, printed_until(p));
 	}

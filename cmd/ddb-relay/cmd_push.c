@@ -150,7 +150,7 @@ static int judge_input(struct push *p)
 	else if (p->lines == 0)
 		log_err("%s is empty, which means that `ddb-relay pull` failed", p->input);
 	else if (p->unended > 0)
-		log_err("%s is cut off: the last line of the pull is missing; pull and push again", p->input);
+		log_err("%s is cut off: the last line of `ddb-relay pull` is missing; pull and push again", p->input);
 	else
 		return p->refused > 0 ? DDB_EXIT_LINES : 0;
 	return DDB_EXIT_INCOMPLETE;

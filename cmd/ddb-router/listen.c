@@ -293,7 +293,7 @@ void listen_control(struct daemon *d, struct router *r, unsigned number)
 		return;
 	addr = daemon_addr(d, own);
 	if (net_listen(d->net, addr, on_message, r) == NULL)
-		log_warn("cannot listen at %s; continuing without metrics and hot keys for tools", addr);
+		log_warn("cannot listen at %s; tools cannot read this router's metrics or hot keys", addr);
 	free(addr);
 	free(own);
 }

@@ -203,7 +203,7 @@ int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c)
 	if (code == DDB_EXIT_NEGATIVE) {
 		char *option = home_option(home);
 
-		log_err("several regions need format level %u: run `ddb upgrade finish%s` first",
+		log_err("using several regions needs format level %u: run `ddb upgrade finish%s` first",
 		        FORMAT_LEVEL_GLOBAL_TABLES, option);
 		free(option);
 	}

@@ -128,7 +128,8 @@ int fault_arm(const char *spec)
 		told[sizeof told - 1] = '\0';
 		if (faults_n == FAULT_MAX || !parse_one(&faults[faults_n], one)) {
 			log_err("DDB_FAULT: \"%s\" is %s", told,
-			        faults_n == FAULT_MAX ? "one too many" : "not NAME:ERRNO|delay=TIME|kill[:N[+]|:/N]");
+			        faults_n == FAULT_MAX ? "one fault too many"
+			                              : "not NAME:ERRNO|delay=TIME|kill[:N[+]|:/N]");
 			faults_n = 0;
 			return -1;
 		}

@@ -131,7 +131,7 @@ void client_nearby_name_owners(const char *home, const char *table, struct bytes
 			name_owner(home, url, name);
 	}
 	if (owners > OWNERS_MAX)
-		log_info("note: other access keys and regions with such tables: %zu", owners - OWNERS_MAX);
+		log_info("note: %zu more access keys and regions have such tables", owners - OWNERS_MAX);
 	buf_fini(&names);
 	free(url);
 }

@@ -82,7 +82,7 @@ static void on_drain_timeout(uv_timer_t *t)
 {
 	struct daemon *d = t->data;
 
-	log_warn("exiting before the shutdown has finished");
+	log_warn("timed out; exiting before the shutdown has finished");
 	daemon_end(d, DDB_EXIT_INCOMPLETE);
 }
 

@@ -156,7 +156,8 @@ static int open_lock(const char *path, int *code)
 
 	while (fd >= 0 && (rc = flock(fd, LOCK_EX | LOCK_NB)) != 0 && errno == EWOULDBLOCK)
 		if (!wait_more(&w)) {
-			log_err("another command is changing the keys of this home, and holds %s; try again later",
+			log_err("another command is changing the encryption keys of this home, and has locked %s; try "
+			        "again later",
 			        path);
 			close(fd);
 			*code = DDB_EXIT_BUSY;
@@ -272,8 +273,8 @@ void encrypt_home_tell_archive_key(const char *home)
 	struct cluster c = { 0 };
 	bool has_kit = cluster_load(home, &c) == 0 && (c.hosts_n > 0 || c.archive.url != NULL);
 
-	log_warn("the archive now has a key of its own, without which no backup can be read; keep a copy of what `ddb "
-	         "%s%s` prints%s",
+	log_warn("the archive now has its own encryption key, without which no backup can be read; keep a copy of what "
+	         "`ddb %s%s` prints%s",
 	         has_kit ? "kit save -" : "encrypt cat " SETTINGS_ARCHIVE_KEY_FILE, option,
 	         has_kit && c.archive.url == NULL ? " once the archive is set" : "");
 	cluster_fini(&c);

@@ -70,7 +70,7 @@ int encrypt_source_check_place(const char *path, const char *home)
 	if (inside)
 		log_err("the key file %s is inside the home %s, " OUTSIDE, path, dir);
 	else if (home != NULL && stat(path, &st) == 0 && st.st_nlink > 1 && (link = find_link(home, &st, 0)) != NULL)
-		log_err("the key file %s is also %s, " OUTSIDE, path, link);
+		log_err("the key file %s has a hard link in the home, %s, " OUTSIDE, path, link);
 	inside |= link != NULL;
 	free(link);
 	free(dir);

@@ -119,7 +119,8 @@ static void check_profile(const struct opt_usage *usage, const struct target *t,
 	         (fault = profile_stray(profile)) != NULL)
 		opt_fail(usage, "--profile: %s", fault);
 	else
-		log_warn("the profile %s has no endpoint in effect; this command works on a home of this machine",
+		log_warn("the profile %s has no endpoint in effect, so it does not select a cluster; this command "
+		         "works on a home of this machine (see --home)",
 		         profile);
 	free(url);
 }

@@ -32,7 +32,7 @@ void cluster_watch_look(struct cluster_watch *w)
 	if (!is_due(w))
 		return;
 	if (!load(w->home, &fresh)) {
-		log_warn("keeping the peers of the previous cluster file until the new one is corrected");
+		log_warn("cannot load the changed cluster file; using the previous version until it is corrected");
 		file_watch_failed(&w->file, clock_ms());
 		return;
 	}

@@ -268,7 +268,8 @@ void home_warn_if_copy(const char *home)
 	int pid = home_read_line(home, PID_FILE, line, sizeof line) ? atoi(line) : 0;
 
 	if (pid > 1 && home_supervisor(home, true, &(pid_t){ 0 }) == PIDFILE_FREE && kill(pid, 0) == 0)
-		log_warn("no supervisor runs %s; if it is a copy of a home, this command reaches the original cluster",
+		log_warn("no supervisor runs %s; if that directory is a copy of a running home, this command reaches "
+		         "the original cluster",
 		         home);
 }
 
@@ -458,8 +459,8 @@ bool home_say_lost(const char *home, const struct cluster *c)
 		buf_fini(&who);
 		return false;
 	}
-	log_err("%.*s: the log was damaged or wiped; without %zu of %zu nodes ddb cannot tell which writes were "
-	        "acknowledged, so the cluster cannot serve requests",
+	log_err("%.*s: the log was damaged or wiped; with fewer than %zu of %zu nodes intact, ddb cannot tell which "
+	        "writes were acknowledged, so the cluster cannot serve requests",
 	        BYTES_ARG(who), quorum, zones);
 	log_err("ddb has deleted nothing: copy %s before you do anything else, then read LOST NODES in ddb-up(1); "
 	        "if the files are lost for good, `ddb rescue` makes a cluster of what is left",

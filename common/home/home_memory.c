@@ -146,8 +146,8 @@ int home_memory_enter(const char *home)
 	abandoned = is_abandoned(mark);
 	close(mark);
 	if (abandoned) {
-		log_err("%s was never synced to disk, and its `ddb up --in-memory` has exited, so it cannot be opened "
-		        "again",
+		log_err("%s was the temporary home of a `ddb up --in-memory` that has exited; its data was never "
+		        "synced to disk, so it cannot be opened again",
 		        home);
 		return DDB_EXIT_USAGE;
 	}

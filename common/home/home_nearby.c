@@ -99,7 +99,7 @@ void home_nearby_mention(const char *wrong)
 		char *option = home_option(home);
 
 		if (wrong == NULL || strncmp(wrong, home, strlen(home)) != 0)
-			log_info("note: at %s %s; for that one, give%s", all.v[i].url,
+			log_info("note: at %s %s; to use that cluster, give%s", all.v[i].url,
 			         home_memory_is(home) ? "a cluster runs in memory" : "`ddb local` runs", option);
 		free(option);
 	}

@@ -12,7 +12,7 @@
 void home_seed_check_opts(const struct opt_usage *usage, const char *path, const struct home_seed_opts *opts)
 {
 	if (path == NULL && (opts->parameters.n > 0 || opts->stage != NULL))
-		opt_fail(usage, "--parameter and --stage need --seed");
+		opt_fail(usage, "--parameter and --stage need --seed: they apply to the seed data's templates");
 }
 
 void home_seed_put(struct buf *out, const struct home_seed_request *q)

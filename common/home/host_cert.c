@@ -97,7 +97,7 @@ bool host_cert_hash(const char *home, const char *file, uint8_t hash[CLUSTER_KEY
 	bool ok = home_has(home, file) && get(home, file, &pem);
 
 	if (ok && !cert_hash(buf_view(&pem), hash)) {
-		log_err("%s/%s: the file has neither a certificate nor a key", home, file);
+		log_err("%s/%s: the file has neither a certificate nor a TLS key", home, file);
 		ok = false;
 	}
 	text_forget(&pem);

@@ -123,7 +123,7 @@ bool net_can_use(struct net *n, const struct net_addr *a)
 	if (a->host == NULL || n->tls != NULL)
 		return true;
 	if (n->id.tls == NULL) {
-		log_err("%s: this process has no certificates", a->text);
+		log_err("%s: this address needs TLS, but this process has no certificates", a->text);
 		return false;
 	}
 	authority = mem_fmt("%s/ca.pem", n->id.tls);

@@ -101,8 +101,8 @@ static int wait_gone(struct data *d, struct gone_wait *g)
 		if (data_try(d, "DescribeTable") != 200)
 			return is_missing(d) ? 0 : data_fail(d);
 		if (g->was_leaving && is_usable(d)) {
-			log_err("%s: the table is in use again: it was kept as the last copy of a global table, or "
-			        "created again; see `ddb events`",
+			log_err("%s: the table is in use again: either ddb kept it as the last copy of a global table, "
+			        "or somebody has created it again; see `ddb events`",
 			        d->table);
 			return DDB_EXIT_NEGATIVE;
 		}

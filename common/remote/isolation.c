@@ -42,7 +42,7 @@ void isolation_check(const struct client *c, const struct client_opts *where)
 	if ((!other_key && !other_region) || !isolates(home_named(client_home(c)), false))
 		return;
 	if (other_key)
-		log_warn(WHY ", and this command uses the home's key, not %s; to use that key, also set "
+		log_warn(WHY ", and this command uses the home's access key, not %s; to use the latter, also set "
 		             "AWS_SECRET_ACCESS_KEY, and give --endpoint %s without --home",
 		         key, client_endpoint(c));
 	else
@@ -57,8 +57,9 @@ void isolation_note(const struct client *c, const char *verb)
 	char *home = home_of_server(c);
 
 	if (isolates(home_named(home), strncmp(client_endpoint(c), "http:", 5) == 0 && isatty(STDERR_FILENO)))
-		log_info("note: the access key %.*s %s in %s.  With `ddb local` and `ddb up --isolate` each key and "
-		         "region has its own tables: use those of your application, or see ddb-testing(7)",
+		log_info("note: the access key %.*s %s in %s.  With `ddb local` and `ddb up --isolate` each access key "
+		         "and region has its own tables: use the same access key and region as your application, or "
+		         "see ddb-testing(7)",
 		         BYTES_ARG(client_key(c)->id), verb, client_region(c));
 	free(home);
 }

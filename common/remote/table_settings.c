@@ -139,8 +139,8 @@ static int skip_setting(const struct data *d, const char *what)
 
 	if (a->status == 0 || a->status >= 500)
 		return client_fail(d->client, a);
-	log_warn("%s: without its %s: %s%s%s", d->table, what, a->type, a->type[0] != '\0' ? ": " : "",
-	         a->status == 200 ? "malformed response from the server" : a->message);
+	log_warn("%s: continuing without its %s, which cannot be read: %s%s%s", d->table, what, a->type,
+	         a->type[0] != '\0' ? ": " : "", a->status == 200 ? "malformed response from the server" : a->message);
 	return 0;
 }
 

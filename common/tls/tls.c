@@ -107,11 +107,11 @@ static bool load_key(SSL_CTX *ssl, const char *key, struct password *p)
 	if (SSL_CTX_use_PrivateKey_file(ssl, key, SSL_FILETYPE_PEM) == 1 && SSL_CTX_check_private_key(ssl) == 1)
 		return true;
 	if (p->asked && p->n == 0)
-		log_err("%s: the key is encrypted: name a file with its password (--tls-password), or decrypt it "
-		        "(openssl pkey)",
+		log_err("%s: the TLS key is encrypted: name a file with its password (--tls-password), or decrypt the "
+		        "key (openssl pkey)",
 		        key);
 	else if (p->asked)
-		log_err("%s: the password does not decrypt the key", key);
+		log_err("%s: the password does not decrypt the TLS key", key);
 	else
 		log_err("%s: %s", key, reason());
 	ERR_clear_error();

@@ -490,8 +490,8 @@ static void on_saved(struct autoadmin *a, void *arg, enum result r)
 	}
 	moves_note_split(a, s);
 	metrics_add(&a->splits->done, 1);
-	log_info("table %.*s: partition %llu is split; %llu has the upper part", BYTES_ARG(s->name),
-	         (unsigned long long)s->group, (unsigned long long)s->child);
+	log_info("table %.*s: partition %llu is split; the new partition %llu has the upper part of its key range",
+	         BYTES_ARG(s->name), (unsigned long long)s->group, (unsigned long long)s->child);
 	record_split(a, t, s);
 	split_rows_unlink(at);
 	free_saving(v);

@@ -69,7 +69,7 @@ static void on_acquired(void *arg, enum result r, struct bytes row)
 	extend_lease(a);
 	a->lease->held = true;
 	a->lease->epoch = epoch;
-	log_info("active, in epoch %llu", (unsigned long long)epoch);
+	log_info("this autoadmin is now active, in epoch %llu", (unsigned long long)epoch);
 	a->lease->acquired(a);
 }
 

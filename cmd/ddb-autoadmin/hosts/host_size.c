@@ -364,7 +364,7 @@ static void apply_to_node(struct autoadmin *a, enum size_step step, const struct
 	n->wanted = like->wanted;
 	n->surplus = like->surplus;
 	n->forced = false;
-	log_info("node %s: %s, by the setting nodes", n->name, news[step]);
+	log_info("node %s: %s, because of the setting `nodes`", n->name, news[step]);
 	events_say(a, "node", n->name, "node %s: %s, by the setting nodes", n->name, news[step]);
 	if (step == SIZE_REMOVE)
 		nodes_remove(a, n);

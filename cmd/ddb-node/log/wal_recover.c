@@ -66,7 +66,7 @@ static bool is_gap_harmless(struct recovery *r)
 	if (r->out->redo == 0 || g->end > r->out->redo)
 		return lost(r, g->seq, g->position, g->what);
 	log_warn("log segment %" PRIu64 ": position %" PRIu64 ": %s; the log is used from position %" PRIu64
-	         " on, which includes all of the node's votes in elections",
+	         " on; the node can continue, because that part has all of its election votes",
 	         g->seq, g->position, g->what, g->end);
 	r->out->verdict = WAL_DAMAGED;
 	return true;
@@ -252,8 +252,9 @@ static bool find_torn_tail(const struct wal_segment_walk *at, uint64_t seq)
 	bool torn = at->off % WAL_SEGMENT_BLOCK != 0 || has_salt_ahead(*at);
 
 	if (torn)
-		log_info("log segment %" PRIu64 ": torn tail at position %" PRIu64 "; ignored", seq,
-		         wal_segment_walk_position(at));
+		log_info("log segment %" PRIu64 ": torn tail at position %" PRIu64
+		         "; this incomplete last write, as after a crash, is ignored",
+		         seq, wal_segment_walk_position(at));
 	return torn;
 }
 

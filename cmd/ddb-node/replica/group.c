@@ -387,7 +387,7 @@ static void on_config(struct node *n, struct group *g, const struct px_config *c
 	awake_add(n, g); /* a log replica may have become a storage replica, which needs rows */
 	heartbeat_members(n, c);
 	n->env.changed(n->env.ctx, g->id);
-	log_info("group %llu: the configuration of slot %llu is in effect", (unsigned long long)g->id,
+	log_info("group %llu: the list of replicas that was set at slot %llu is in effect", (unsigned long long)g->id,
 	         (unsigned long long)c->slot);
 }
 

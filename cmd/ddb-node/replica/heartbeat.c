@@ -106,7 +106,8 @@ void heartbeat_members(struct node *n, const struct px_config *c)
 			continue;
 		at = free_heartbeat_index(n);
 		if (at < 0) {
-			log_err("more than %d other nodes: replica %u gets no heartbeats", REPLICA_PEERS_MAX, replica);
+			log_err("this node has reached its limit of %d other nodes, so replica %u gets no heartbeats",
+			        REPLICA_PEERS_MAX, replica);
 			continue;
 		}
 		free_peer(&n->peer[at]);

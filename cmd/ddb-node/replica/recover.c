@@ -675,7 +675,7 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 	forget_undescribed(&r);
 	if (n->wal != NULL && r.foreign) {
 		/* The records are sound, so nothing is lost: the version that wrote them can read them. */
-		log_err("the log holds records that this program cannot read: another version wrote them");
+		log_err("the log has records that this version of ddb cannot read; run the version that wrote them");
 		wal_free(n->wal);
 		n->wal = NULL;
 	}

@@ -409,7 +409,7 @@ static int open_survivors(struct rescue *r)
 		if (s != NULL) {
 			r->new.nodes[kept++].incarnation = s->id.incarnation;
 		} else if (cluster_node(&r->new, name) != NULL) {
-			log_warn("node %s is left out: its log is missing, or has lost records", name);
+			log_warn("node %s is left out of the rescue: its log is missing, or has lost records", name);
 			r->has_unused_store |= !r->uses_all_stores && !is_store_needed(r, &r->old.nodes[i]);
 			if (cluster_host(&r->new, name) != NULL)
 				kept++;
@@ -498,8 +498,8 @@ int rescue_run(const char *home)
 	code = attempt(home, false);
 	if (code != AGAIN_WITH_ALL_STORES)
 		return code;
-	log_warn("some key ranges are missing on the other nodes, so the rescue starts again, with the stores of the "
-	         "nodes that were left out; to do without such a store, move its node's directory out of %s",
+	log_warn("some key ranges are missing on the usable nodes, so the rescue starts again, with the stores of the "
+	         "nodes that were left out; to exclude such a node, move its directory out of %s",
 	         home);
 	return attempt(home, true);
 }

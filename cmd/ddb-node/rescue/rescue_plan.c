@@ -128,8 +128,8 @@ static int plan_table(struct rescue *r, struct rescue_table *t)
 		enum rescue_verdict_fit fit = rescue_verdict_fit(before != NULL ? &end : NULL, group_low(g->g));
 
 		if (before != NULL && fit == RESCUE_VERDICT_OVERLAP) {
-			log_err("table %.*s: partition %llu of node %s and partition %llu of node %s begin at the same "
-			        "key; move the directory of one of the two out of the home",
+			log_err("table %.*s: partition %llu of node %s and partition %llu of node %s cover overlapping "
+			        "key ranges; move the directory of one of these nodes out of the home",
 			        BYTES_ARG(t->t.name), (unsigned long long)before->id, before->on->name,
 			        (unsigned long long)g->id, g->on->name);
 			return DDB_EXIT_UNAVAILABLE;

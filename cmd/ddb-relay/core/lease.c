@@ -50,7 +50,7 @@ static void take_epoch(struct lease *l, uint64_t epoch)
 	if (epoch == l->epoch)
 		return;
 	if (epoch != 0)
-		log_info("active, with epoch %llu", (unsigned long long)epoch);
+		log_info("this relay is now active, with epoch %llu", (unsigned long long)epoch);
 	else if (l->stop == LEASE_RUNNING)
 		log_info("standby: another relay has the lease");
 	lease_drop(l);

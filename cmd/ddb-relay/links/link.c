@@ -43,8 +43,8 @@ void link_bridge_gap(struct link *l)
 		[CURSORS_OUTDATED] = "shows that this region was restored from an older copy",
 	};
 
-	log_warn("table %.*s: region %.*s %s; scanning its replica instead", BYTES_ARG(l->source.sink->table.name),
-	         BYTES_ARG(l->source.region), causes[l->cursors.gap]);
+	log_warn("table %.*s: region %.*s %s; scanning its whole replica to catch up",
+	         BYTES_ARG(l->source.sink->table.name), BYTES_ARG(l->source.region), causes[l->cursors.gap]);
 	fill_begin(&l->fill, link_need(l), BYTES_NONE);
 	cursors_restart(&l->cursors);
 }

@@ -44,14 +44,14 @@ void audit_mark_open(struct audit_mark *m, const char *home)
 		free(path);
 	}
 	if (m->fd < 0)
-		log_warn("%s: %m; the audit log will not show a crash of this router", dir);
+		log_warn("%s: %m; if this router crashes, the audit log will not show that lines may be missing", dir);
 	free(dir);
 }
 
 void audit_mark_sync(const struct audit_mark *m)
 {
 	if (m->fd >= 0 && (file_sync_fd(m->fd) != 0 || file_sync_parent(m->path) != 0))
-		log_warn("%s: %m; the audit log may not show a power cut", m->path);
+		log_warn("%s: %m; after a power cut, the audit log may not show that lines are missing", m->path);
 }
 
 void audit_mark_close(struct audit_mark *m, bool all_written)

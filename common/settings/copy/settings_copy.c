@@ -314,7 +314,7 @@ static bool keep_credentials(const char *path)
 
 		error = link(path, before) == 0 ? 0 : errno;
 		if (error == 0)
-			log_info("%s leads to the cluster's root keys from now on; the old one is %s", path, before);
+			log_info("%s is now a link to the cluster's root keys; the old file is now %s", path, before);
 		free(before);
 	}
 	errno = error;

@@ -229,7 +229,7 @@ static bool apply(struct settings_follow *f, struct bytes doc)
 			f->o.reload();
 	}
 	if (problem.n > 0 && !bytes_eq(buf_view(&problem), buf_view(&f->problem)))
-		log_warn("this host lacks a setting of the cluster: %.*s", BYTES_ARG(problem));
+		log_warn("this host cannot apply a setting of the cluster: %.*s", BYTES_ARG(problem));
 	f->retry_ms = problem.n > 0 || lock < 0 ? clock_ms() + FILE_WATCH_RETRY_MS : UINT64_MAX;
 	buf_fini(&f->problem);
 	f->problem = problem;

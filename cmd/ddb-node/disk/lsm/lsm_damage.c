@@ -301,7 +301,7 @@ static void adopt_salvage(struct lsm *s, struct lsm_job *job)
 			MEM_PUSH(hit, n, k->group);
 	log_warn("%s/%s%s is damaged or missing; its intact rows were copied to a new file, and %s", s->dir,
 	         f->info.file, job->victims.n > 0 ? " uses a blob file that" : "",
-	         n > 0 ? "the others need a repair" : "none is lost");
+	         n > 0 ? "the other rows need a repair" : "none is lost");
 	s->damage.files++;
 	s->damage.has_remains = true;
 	s->damage.changed |= n > 0;

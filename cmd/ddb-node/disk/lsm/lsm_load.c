@@ -196,8 +196,8 @@ static int adopt_all(struct load *l, struct manifest_next *next)
 	int r = list_old(l->s->dir, &all);
 
 	if (all.n > 0)
-		log_info("%s: taking over %zu stores of an earlier version of ddb, which cannot open this node from "
-		         "now on",
+		log_info("%s: taking over %zu stores of an earlier version of ddb; that version can no longer open "
+		         "this node's files",
 		         l->s->dir, all.n);
 	for (size_t i = 0; i < all.n && r == 0; i++)
 		r = adopt(l, &all.file[i], next);

@@ -241,7 +241,8 @@ static bool has_room_for_copies(const struct lsm_saved *v)
 		bytes += v->run[i]->shape.file_bytes;
 	if (!diskfree_of(v->dir, &room) || room.free >= bytes)
 		return true;
-	log_err("%s: a copy of its rows needs %llu MB of free space", v->dir, (unsigned long long)(bytes >> 20) + 1);
+	log_err("%s: the disk is too full to copy its rows; %llu MB must be free", v->dir,
+	        (unsigned long long)(bytes >> 20) + 1);
 	return false;
 }
 
@@ -335,8 +336,8 @@ bool lsm_saved_take_over(struct lsm_saved *saved)
 	w->manifest = worker_open(w) == 0 ? open_manifest_in(w->dir, false) : NULL;
 	ok = w->manifest != NULL && copy_saved(saved);
 	if (!ok)
-		log_err("%s: its rows were not taken over; if no other replica has them, fix the cause and restart the "
-		        "node",
+		log_err("%s: its rows were not taken over into the node's store; if no other replica has them, fix the "
+		        "cause and restart the node",
 		        saved->dir);
 	manifest_close(w->manifest);
 	if (w->fd >= 0)

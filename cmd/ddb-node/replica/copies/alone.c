@@ -219,7 +219,7 @@ bool alone_write(const struct alone_log *out, struct node *n, struct group *g, s
 
 	write_entries(out, g, nodes, t.slot + 1, &t);
 	if (t.slot < g->chosen) {
-		log_err("group %llu: the chosen entry of slot %llu cannot be read from the log",
+		log_err("group %llu: the committed write at slot %llu cannot be read from the log",
 		        (unsigned long long)g->id, (unsigned long long)t.slot + 1);
 		return false;
 	}

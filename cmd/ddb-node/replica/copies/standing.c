@@ -120,9 +120,10 @@ void standing_put_back(struct node *n, uint32_t witness, bool voted)
 	n->standing.witness = witness;
 	become(n, voted ? MSG_STANDING_LATE : MSG_STANDING_PUT_BACK);
 	log_standing(n, n->standing.is);
-	log_err("this node was restored from an older copy of its disk: incarnation %u has seen newer entries of its "
-	        "log; %s, and will rejoin as a new incarnation when its groups can do without it; " MANUAL,
-	        witness, voted ? "it has voted since" : "it does not vote");
+	log_err("this node was restored from an older copy of its disk: another node (incarnation %u) has seen newer "
+	        "entries of its log; %s, and will rejoin as a new incarnation when its groups no longer need "
+	        "it; " MANUAL,
+	        witness, voted ? "this node has voted since the restore" : "it does not vote");
 }
 
 static bool was_put_back(const struct node *n, uint32_t replica)
@@ -157,7 +158,9 @@ void standing_start(struct node *n)
 {
 	if (n->standing.logged == MSG_STANDING_SOUND)
 		return;
-	log_warn("this node still runs from an older copy, as incarnation %u has shown; " MANUAL, n->standing.witness);
+	log_warn("this node still runs from an older copy of its disk, as another node (incarnation %u) has "
+	         "detected; " MANUAL,
+	         n->standing.witness);
 	if (n->standing.logged == MSG_STANDING_RESUMED)
 		resume(n, true);
 	else
@@ -168,7 +171,8 @@ void standing_overrule(struct node *n)
 {
 	if (standing_is_good(n) || n->standing.is == MSG_STANDING_DIVERGED || n->standing.retired)
 		return;
-	log_warn("this node votes with its older copy, as the operator has asked; acknowledged writes may be lost");
+	log_warn("this node votes with its older copy of the data, as the operator has asked; acknowledged writes may "
+	         "be lost");
 	resume(n, false);
 	log_standing(n, MSG_STANDING_SOUND);
 }
@@ -191,8 +195,8 @@ void standing_tick(struct node *n)
 	struct standing *s = &n->standing;
 
 	if (s->is == MSG_STANDING_PUT_BACK && !s->retired && is_needed(n)) {
-		log_warn("other nodes were also restored from older copies, so this one votes again; each group waits "
-		         "for all its members, and continues with the newest entries that any of them has");
+		log_warn("other nodes were also restored from older copies of their disks, so this node votes again; "
+		         "each group waits for all its replicas, and continues from the newest writes among them");
 		resume(n, true);
 		log_standing(n, MSG_STANDING_RESUMED);
 	} else if (s->resuming && s->logged != MSG_STANDING_SOUND) {
@@ -305,7 +309,8 @@ bool standing_admits(struct node *n, struct group *g, const struct px_msg *m)
 	if (!(m->type == PX_ACCEPT && m->accept.refutes) && !contradicts(n, g, m))
 		return true;
 	if (n->now >= n->standing.warn_at) {
-		log_warn("group %llu: the log of incarnation %u does not match ours, which is chosen up to slot %llu",
+		log_warn("group %llu: the log of another node (incarnation %u) does not match this node's, which is "
+		         "committed up to slot %llu; one of them may run from an older copy of its disk",
 		         (unsigned long long)g->id, m->from, (unsigned long long)g->chosen);
 		n->standing.warn_at = n->now + WARN_EVERY_US;
 	}

@@ -87,7 +87,7 @@ void hung_disk_tick(struct node *n)
 		return;
 	h->round_at = n->now + n->opt.heartbeat_us;
 	if (++h->rounds == 2)
-		log_warn("the disk hangs; transferring leadership; see the log of this host's kernel");
+		log_warn("the disk hangs; transferring leadership to other nodes; check the kernel log (`dmesg`)");
 	for (uint32_t i = 0; i < n->leases.n; i++)
 		TURN_SEND(n, n->peer[i].replica, 0, disk_hangs, &(struct msg_disk_hangs){ n->self });
 }

@@ -71,8 +71,8 @@ static void log_state(const struct clocks *c)
 	double ahead = (double)clocks_ahead_us(c) / 1e6;
 
 	if (c->state == MSG_CLOCK_FAR)
-		log_warn("the clock is %.1f s %s the majority's: transferring leadership, and expiring no items; set "
-		         "the clock of this host",
+		log_warn("the clock is %.1f s %s the majority's: transferring leadership to other nodes, and pausing "
+		         "TTL deletions; correct the clock of this host",
 		         ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
 	else if (c->state == MSG_CLOCK_NO_MAJORITY)
 		log_warn("the nodes' clocks are %.1f s apart, and no majority agrees: using the earliest one; "

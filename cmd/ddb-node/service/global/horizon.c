@@ -18,7 +18,9 @@ static struct horizon load(struct node *n, struct group *g)
 		h.time = load_u64(im.item.p);
 		h.swept = load_u64(im.item.p + 8);
 	} else if (h.exists) {
-		log_err("group %llu: the system row with its horizon is malformed", (unsigned long long)group_id(g));
+		log_err("group %llu: an internal row of the global table is malformed; tombstones are kept until the "
+		        "relay rewrites that row",
+		        (unsigned long long)group_id(g));
 	}
 	buf_fini(&im.row);
 	return h;

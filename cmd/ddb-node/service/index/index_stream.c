@@ -275,8 +275,8 @@ static void read_outbox(struct node *n, struct group *g, struct index_stream *f,
 			continue;
 		b->time[b->n++] = time;
 		if (!add_changes(f, set, time, m.item))
-			log_err("group %llu: the outbox row of time %llu is malformed", (unsigned long long)group_id(g),
-			        (unsigned long long)time);
+			log_err("group %llu: the queued update of global indexes with timestamp %llu is malformed",
+			        (unsigned long long)group_id(g), (unsigned long long)time);
 	}
 	row_iter_close(&m);
 }

@@ -54,8 +54,8 @@ static void judge_state(struct principals_feed *f)
 	void (*then)(void) = f->awaited;
 
 	if (is == PRINCIPALS_TOO_OLD && was != is)
-		log_warn("no autoadmin has responded for %llu s (--access-stale); only the keys of the credentials "
-		         "file work until one does",
+		log_warn("no autoadmin has responded for %llu s (--access-stale); only the access keys in the "
+		         "credentials file work until one does",
 		         (unsigned long long)(f->o.stale_ms / 1000));
 	else if (was == PRINCIPALS_TOO_OLD && was != is)
 		log_info("users, roles and keys are up to date again");
@@ -63,7 +63,7 @@ static void judge_state(struct principals_feed *f)
 	if (then == NULL || (is == PRINCIPALS_UNLOADED && clock_ms() < f->await_until))
 		return;
 	if (is == PRINCIPALS_UNLOADED)
-		log_warn("no autoadmin has responded yet; only the keys of the credentials file work until one does");
+		log_warn("no autoadmin has responded yet; until then, only the credentials file's access keys work");
 	f->awaited = NULL;
 	then();
 }

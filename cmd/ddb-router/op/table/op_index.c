@@ -262,8 +262,8 @@ static size_t list_used(const struct op_table_spec *s, struct op_table_pair used
 void op_index_warn_unused(const struct api_req *q, struct bytes attribute)
 {
 	metrics_add(&q->r->metrics.unused_definitions, 1);
-	log_warn("table %.*s: no key uses the attribute \"%.*s\", so its definition is ignored; DynamoDB would reject "
-	         "this request, so remove it from AttributeDefinitions",
+	log_warn("table %.*s: no key schema uses the attribute \"%.*s\", so its definition is ignored; DynamoDB would "
+	         "reject this request, so remove it from AttributeDefinitions",
 	         BYTES_ARG(q->m[API_TABLE_NAME].s), BYTES_ARG(attribute));
 }
 
