@@ -37,12 +37,12 @@ lose_cluster() {
 	roles=$(ddb role show deploy --json)
 	assert_equal "$(archive_rows access/ | wc -l)" 1
 	run -0 ddb-archive status
-	assert_line --partial 'the users (2) and roles (1) with their policies, and the keys (2)'
+	assert_line --partial 'the users (2) and roles (1) with their policies, and the access keys (2)'
 	lose_cluster
 
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --to-time "$before"
 	assert_line --partial 'recovered 2 users, 1 role and 0 keys'
-	assert_line --partial "left out 2 keys, because recovering keys requires the lost cluster's access.key"
+	assert_line --partial "left out 2 keys, because recovering access keys requires the lost cluster's access.key"
 	assert_line --partial 'only logged the requests that its policies deny'
 	assert_equal "$(ddb role show deploy --json)" "$roles"
 	assert_equal "$(ddb policy mode)" log
@@ -93,7 +93,7 @@ lose_cluster() {
 	ddb user create app --write music
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --merge
 	assert_line --partial 'adding user web'
-	assert_line --partial 'user app is left out with its keys: this cluster has another of that name'
+	assert_line --partial 'user app is left out with its access keys: this cluster already uses that name'
 	assert_line --partial 'recovered 1 user, 0 roles and 1 key'
 	assert_equal "$(ddb policy mode)" enforce
 	gets UnrecognizedClientException "$key"

@@ -146,7 +146,7 @@ first_life() {
 	DDB_HOME_WANTED=$TEMP/b cluster_start --replicas 1 --format-level 10 # so that its links are objects
 	ddb-archive key
 	run -0 ddb-archive recover --repo "dir:$TEMP/repo" --key-file "$TEMP/old.key"
-	assert_output --partial "so 1 backup and the earlier times of cluster $OLD stay behind in dir:$TEMP/repo"
+	assert_output --partial "so 1 backup and the point-in-time history of cluster $OLD stay behind in dir:$TEMP/repo"
 	ddb-archive restore --repo "dir:$TEMP/repo" --key-file "$TEMP/old.key" --cluster "$OLD" --to-time "$EARLIER" --as earlier notes
 	run -0 ddb-archive cat --repo "dir:$TEMP/repo" --key-file "$TEMP/old.key" --cluster "$OLD" notes
 	assert_line --regexp 'put.*"id"'
@@ -168,7 +168,7 @@ first_life() {
 	rm -r "$DDB_HOME/archive/$(cluster_id)"/{predecessor,origin}
 	assert_no_output backups
 	run -0 ddb-archive adopt
-	assert_output --partial 'the earlier times of 1 table'
+	assert_output --partial 'the point-in-time history of 1 table'
 	assert_equal "$(backups)" first
 	wait_for has_gaps 1
 }

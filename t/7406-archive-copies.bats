@@ -91,7 +91,7 @@ column() { # FIELD
 	later_objects "$OLD/commit" | xargs rm
 	recover_copy 3 --dry-run
 	assert_regex "$stderr" 'commit [0-9]+ of its manifest is damaged or missing'
-	assert_regex "$stderr" 'the users, roles and keys are left out'
+	assert_regex "$stderr" 'the users, roles and access keys are left out'
 	assert_not_equal "$(column time)" "$newest"
 
 	copy_all
@@ -102,7 +102,7 @@ column() { # FIELD
 	copy_all
 	later_objects "$OLD/access" | xargs rm
 	recover_copy 3 --dry-run
-	assert_regex "$stderr" 'so the users, roles and keys are left out'
+	assert_regex "$stderr" 'so the users, roles and access keys are left out'
 	assert_equal "$(column time)" "$newest"
 
 	# One table has nothing but the newest commit.
@@ -293,7 +293,7 @@ copy_with() { # TOOL
 	copy_all
 	truncate -s 20 "$TEMP/copy/$OLD"/reach/*
 	recover_copy 3 --dry-run east west
-	assert_regex "$stderr" 'is damaged: tables may be restored to earlier times'
+	assert_regex "$stderr" 'is damaged, or its archive key is missing: tables may be restored without their latest writes'
 	rm -r "$TEMP/copy/$OLD/reach"
 	recover_copy 3 --dry-run east west
 	assert_regex "$stderr" 'table west: its log goes on after the time that is listed'

@@ -286,7 +286,7 @@ cold_copy() {
 	on drill ddb-archive recover
 	new_cluster third
 	run -0 on third ddb-archive recover --dry-run
-	assert_output --partial "if that was a rehearsal, give --cluster $OLD"
+	assert_output --partial "if that recovery was a rehearsal, give --cluster $OLD"
 	on drill ddb-archive take-over --cluster "$OLD"
 	run -0 on third ddb-archive recover --dry-run
 	refute_output --partial rehearsal

@@ -86,7 +86,8 @@ int cmd_acknowledge(int argc, char **argv)
 	if (k.backups > 0)
 		log_info("%" PRIu64 " failed backup%s acknowledged", k.backups, k.backups == 1 ? " is" : "s are");
 	if (k.losses > 0)
-		log_info("%" PRIu64 " loss%s by damage acknowledged; `ddb status` will show this within 30 seconds",
+		log_info("%" PRIu64
+		         " loss%s of archived data acknowledged; `ddb status` will show this within 30 seconds",
 		         k.losses, k.losses == 1 ? "" : "es");
 	if (code == 0 && k.gaps == 0)
 		log_info("there is no new gap");

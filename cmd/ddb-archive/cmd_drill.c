@@ -69,7 +69,7 @@ static int compare(struct drill *d, const struct inventory *i, const struct pitr
 		log_err("drill: table %s as of %.*s: a restore gives %" PRIu64
 		        " items, but replaying the log gives %" PRIu64 "%s (--seed %" PRIu64 ")",
 		        i->name, BYTES_ARG(when), d->restored.items, wanted.items,
-		        wanted.items == d->restored.items ? " others" : "", d->seed);
+		        wanted.items == d->restored.items ? " with different contents" : "", d->seed);
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0) {
 		log_info("drill: table %s as of %.*s: %" PRIu64 " items", i->name, BYTES_ARG(when), wanted.items);

@@ -84,7 +84,8 @@ static bool share_key(const struct archive *a, const char *path)
 	         spawn_run(&(struct spawn_opts){ .args = args, .in = SPAWN_NULL }, SHARE_MS, NULL, &status) == 0 &&
 	         status == 0;
 	if (!shared)
-		log_warn("the other hosts need the keys in %s, too; `ddb key adopt --archive` gives them to all", path);
+		log_warn("the other hosts need the archive keys in %s, too; `ddb key adopt --archive` distributes them",
+		         path);
 	settings_msg_fini(&doc);
 	free(program);
 	return shared || !travels;
@@ -138,10 +139,10 @@ static int announce_key(const struct key_command *k, bool is_first)
 		        repo_key(a.repo), k->path);
 		code = out_write(buf_view(&line));
 		if (k->o.key_file == NULL && home_has(a.home, SETTINGS_COPY_DIR SETTINGS_COPY_KIT))
-			log_warn("the recovery kit needs this key; run `ddb kit save FILE` now");
+			log_warn("the recovery kit needs this archive key; run `ddb kit save FILE` now");
 		else if (home_has(a.home, HOST_KEYS_FILE) && is_in_home(k->path, a.home))
-			log_warn("that file is encrypted with the host key; `ddb encrypt cat` prints an unencrypted "
-			         "copy");
+			log_warn("the archive key file is encrypted with the host key; `ddb encrypt cat FILE` prints "
+			         "an unencrypted copy");
 	}
 	timeline_close(&a);
 	buf_fini(&line);
@@ -258,7 +259,7 @@ static int remove_key(struct key_command *k, const struct key_usage *u)
 	}
 	code = edit_keys(k, &(struct encrypt_edit){ .remove = k->remove });
 	if (code == 0 && others_need_keys(k))
-		log_warn("remove the key on the other hosts, too, and then run `ddb key adopt --archive`");
+		log_warn("remove the archive key on the other hosts, too, and then run `ddb key adopt --archive`");
 	return code;
 }
 
@@ -304,8 +305,8 @@ static void warn_of_kits(const struct key_command *k)
 		         repo_key(k->a.repo));
 	if (k->o.key_file == NULL && home_has(k->a.home, SETTINGS_COPY_DIR SETTINGS_COPY_KIT) &&
 	    (spawn_run(&check, KIT_CHECK_MS, NULL, &status) != 0 || status != 0))
-		log_warn("the last recovery kit is not current; if this key is missing from it, no backup can be "
-		         "recovered with it after the rewrite; run `ddb kit save FILE` now");
+		log_warn("the last recovery kit is not current; if it is missing the current archive key, it cannot "
+		         "recover any backup after the rewrite; run `ddb kit save FILE` now");
 	free(program);
 }
 

@@ -42,8 +42,8 @@ static int read_access(struct recover *r, const char *attempted)
 	int code = access_object_get(&r->old, &r->access);
 
 	if (code == 0 && r->copy.is_behind && r->access.version < r->copy.access) {
-		log_err("the users, roles and keys are left out: their latest version, which may have revoked some of "
-		        "them, is missing from this copy of the archive");
+		log_err("the users, roles and access keys are left out: their latest version, which may have revoked "
+		        "some of them, is missing from this copy of the archive");
 		access_object_fini(&r->access);
 	} else if (code == 0 && r->access.version == 0 && attempted[0] != '\0' && !r->copy.is_behind) {
 		struct archive older = predecessor_view(&r->old, attempted);
@@ -51,7 +51,7 @@ static int read_access(struct recover *r, const char *attempted)
 		code = access_object_get(&older, &r->access);
 	}
 	if (code == DDB_EXIT_REFUSED && r->plan.n > 0) { /* they have changed since the kit was saved */
-		log_err("the users, roles and keys are left out, because they cannot be read");
+		log_err("the users, roles and access keys are left out, because they cannot be read");
 		access_object_fini(&r->access);
 		r->plan.incomplete = true;
 		code = 0;
@@ -92,12 +92,12 @@ static int check_time(struct recover *r, const struct recover_plan_table *s)
 		                  : history_check(&r->old, &s->coverage, bytes_str(s->name), COVERAGE_CLOCK, p->time);
 	timestamp_print(&end, is_late ? s->common : torn->from);
 	if (is_late)
-		log_err("--to-time: the tables have no common time later than %.*s; --apart restores each to its own "
-		        "latest time",
+		log_err("--to-time: the archive gives the tables no common time later than %.*s; --apart restores "
+		        "each table to its own latest time",
 		        BYTES_ARG(end));
 	else
 		log_err("part of a transaction across tables may be missing because of a gap in the archive; give "
-		        "--to-time %.*s, or --apart",
+		        "--to-time %.*s, or --apart to accept incomplete transactions",
 		        BYTES_ARG(end));
 	buf_fini(&end);
 	return DDB_EXIT_WINDOW;
@@ -114,9 +114,9 @@ static void warn_of_intact_tables(const struct recover_plan *p)
 			with_backups += recover_plan_backup(s, s->wanted) > s->time;
 		}
 	if (tables > 0)
-		log_err("intact tables are also restored to the earlier time, so that transactions across tables stay "
-		        "atomic (%zu in all, %zu with a later backup); to keep their later writes, give --apart, after "
-		        "dropping any that are already recovered",
+		log_err("intact tables are also restored to the earlier time of an incomplete table, so that "
+		        "transactions across tables stay atomic (%zu in all, %zu with a later backup); to keep their "
+		        "later writes, give --apart, after dropping any that are already recovered",
 		        tables, with_backups);
 }
 
@@ -152,7 +152,7 @@ static void warn_unlinked(struct recover *r)
 	log_warn("the lost cluster's backups and earlier restore times are not available here yet; when %s, run: "
 	         "ddb-archive adopt --cluster %s",
 	         r->copy.base > 0 ? "the copy is complete"
-	                          : "its own archive can be written, and `ddb-archive probe` succeeds",
+	                          : "this cluster can write its archive, and `ddb-archive probe` succeeds",
 	         r->old.id);
 	r->own = NULL;
 }
@@ -221,7 +221,7 @@ static const char *recover_table(struct recover *r, struct recover_plan_table *s
 	if (s->how == RECOVER_PLAN_NONE) {
 		log_err("table %s (%" PRIu64 ") is left out: %s", s->name != NULL ? s->name : "?", s->coverage.table,
 		        s->name == NULL ? "its definition is damaged or missing"
-		        : s->is_cut     ? "none of its times and backups is complete"
+		        : s->is_cut     ? "the archive has no complete backup or history of it"
 		                        : "the archive has no snapshot or backup of it that is early enough");
 	} else if (control_plane_table(&r->old, s->as, 0) == CONTROL_PLANE_PRESENT) {
 		if (r->plan.names_n == 0 && strcmp(s->as, CANARIES_TABLE) == 0)
@@ -245,7 +245,7 @@ static const char *recover_table(struct recover *r, struct recover_plan_table *s
 			return is_whole && !s->partial ? "recovered" : "recovered in part";
 		if (code == DDB_EXIT_NEGATIVE)
 			log_err("table %s is left out; if an object is damaged, `ddb-archive verify --cluster %s%s%s` "
-			        "shows the lost times, and --to-time recovers the table to an earlier one",
+			        "shows which times cannot be restored; give an earlier time with --to-time",
 			        s->as, s->cluster, r->repo != NULL ? " --repo " : "", r->repo != NULL ? r->repo : "");
 	}
 	r->plan.incomplete = true;
@@ -257,7 +257,8 @@ static void warn_of_time(const struct recover *r, const struct recover_plan_tabl
 	if (s->time == 0)
 		return;
 	if (s->time < r->plan.time && r->plan.time < s->coverage.time && !s->is_cut)
-		log_warn("table %s: that time lies in a gap of its archive, so an earlier time is used", s->name);
+		log_warn("table %s: the requested time lies in a gap of its archive, so an earlier time is used",
+		         s->name);
 	if (strcmp(s->cluster, r->old.id) != 0)
 		log_warn("table %s: the lost cluster %s%s, so it comes from the archive of cluster %s, without any "
 		         "later writes",
@@ -300,7 +301,7 @@ static int bring_back_access(struct recover *r)
 	if (r->access.version == 0)
 		return 0;
 	if (r->access.damaged)
-		log_err("%s is damaged or missing, so the users, roles and keys are left out", r->access.name);
+		log_err("%s is damaged or missing, so the users, roles and access keys are left out", r->access.name);
 	else
 		code = recover_access(&r->old, &r->access,
 		                      &(struct recover_access_options){ r->access_key, r->merge, r->dry });

@@ -162,7 +162,7 @@ static int find_source(struct restore *r, const char *name, bool offline)
 	/* Of a table that was dropped before its retention period, prune has kept only what the backups need. */
 	code = history_last_backup(&r->a, r->pitr.table.id, UINT64_MAX, &r->pitr.restorable_time);
 	if (code == 0 && r->time == 0 && r->pitr.restorable_time > 0)
-		log_warn("table %s: only its backups are left, so the last one is restored", name);
+		log_warn("table %s: only its backups are left in the archive, so the latest backup is restored", name);
 	return code;
 }
 

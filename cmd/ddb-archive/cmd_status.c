@@ -144,10 +144,12 @@ static int mention_access(struct archive *a)
 		if (access_record_identify(cur_lenbytes(&c), &kind, &name))
 			n[kind]++;
 	if (k.damaged)
-		log_warn("%s is damaged, so the users, roles and keys cannot be recovered; run `ddb-archive mend`",
+		log_warn("%s is damaged, so the users, roles and access keys cannot be recovered; "
+		         "run `ddb-archive mend`",
 		         k.name);
 	else if (code == 0 && k.version > 0)
-		log_warn("the archive also has the users (%zu) and roles (%zu) with their policies, and the keys (%zu)",
+		log_warn("the archive also has the users (%zu) and roles (%zu) with their policies, and the access "
+		         "keys (%zu)",
 		         n[ACCESS_USER], n[ACCESS_ROLE], n[ACCESS_KEY]);
 	access_object_fini(&k);
 	return code;

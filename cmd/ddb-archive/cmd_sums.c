@@ -79,7 +79,7 @@ static int push_up_to(struct archive *a, const char *table, uint64_t partition, 
 	push_end(&p);
 	if (code == 0)
 		return 0;
-	log_err("table %s: cannot archive it up to that time; see `ddb status`", table);
+	log_err("table %s: cannot archive its writes up to the time given with --time; see `ddb status`", table);
 	return DDB_EXIT_UNAVAILABLE;
 }
 

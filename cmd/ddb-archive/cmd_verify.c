@@ -40,7 +40,7 @@ static void load_state(struct state *s)
 	if (privilege_read(s->path, &text) == 0) {
 		buf_u8(&text, 0);
 		if (sscanf((const char *)text.p, "turn %" SCNu64 "\nfrom %1024s", &s->turn, s->from) < 1)
-			log_warn("%s is malformed, so everything is verified", s->path);
+			log_warn("%s is malformed, so verification starts from the beginning", s->path);
 	}
 	buf_fini(&text);
 }

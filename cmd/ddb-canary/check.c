@@ -157,7 +157,7 @@ static int check_zones(struct check *c, const char *home, const char *zone)
 		return code;
 	if (zone != NULL)
 		return check_zone(c, home, zone); /* it says why the file cannot be read */
-	log_err("%s: no canary has run with --ledger", home);
+	log_err("%s: nothing to check, because no canary has run with --ledger", home);
 	return DDB_EXIT_USAGE;
 }
 

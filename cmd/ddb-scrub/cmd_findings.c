@@ -156,7 +156,7 @@ int cmd_explain(int argc, char **argv)
 	if (code == 0) {
 		n = finding_each(&s, true, argv[i], explain_one, &out);
 		if (n == 0)
-			log_err("there is no finding %s", argv[i]);
+			log_err("there is no finding %s; `ddb-scrub findings --all` lists the ids", argv[i]);
 		code = n < 0 ? DDB_EXIT_IO : n == 0 ? DDB_EXIT_NEGATIVE : out_write(buf_view(&out));
 	}
 	buf_fini(&out);

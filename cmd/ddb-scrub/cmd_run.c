@@ -50,7 +50,7 @@ static void begin_pass(struct run *r)
 		r->pace.done += p->time >= r->pace.began && p->time > 0 ? progress_weight(p->bytes) : 0;
 	}
 	if (pace_begin(&r->pace, now()))
-		log_info("a new pass begins: %zu parts", r->units.n);
+		log_info("a new pass begins: %zu partitions and stores to verify", r->units.n);
 	r->s.state.began = r->pace.began;
 }
 

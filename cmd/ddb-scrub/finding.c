@@ -258,7 +258,7 @@ static void mark_repaired(const struct scrub *s, const char *id, bool repaired)
 	if (!repaired)
 		unlink(path);
 	else if (file_replace(path, BYTES_NONE, 0) == 0)
-		log_info("finding %s is repaired; the next run resolves it", id);
+		log_info("finding %s is repaired; the next scrub verifies the repair and closes the finding", id);
 	free(path);
 }
 

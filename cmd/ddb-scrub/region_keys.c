@@ -289,7 +289,8 @@ int region_keys_examine(struct region_keys *k)
 		drop_agreed(k, mark);
 		if (k->n == 0)
 			break;
-		log_info("table %s: %zu keys differ; waiting for the writes under way", k->set->replica[0].name, k->n);
+		log_info("table %s: %zu keys differ; waiting for the writes under way to reach all regions",
+		         k->set->replica[0].name, k->n);
 		code = round < ROUNDS_MAX ? one_round(k, mark)
 		                          : region_set_fail(k->set, "%zu items change, but stay behind", k->n);
 	}

@@ -85,7 +85,7 @@ int replicas_open(struct replicas *c, struct scrub *s, const char *table, struct
 	if (r == RESULT_NO_TABLE)
 		return DDB_EXIT_NEGATIVE;
 	if (r != RESULT_OK) {
-		log_err("table %s: the cluster does not answer", table);
+		log_err("table %s: the cluster does not respond; see `ddb status`", table);
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	c->part = locate_key(&c->location, low);
@@ -168,7 +168,7 @@ int replicas_barrier(struct replicas *c)
 		r = RESULT_INTERNAL;
 	if (r != RESULT_OK)
 		log_err("partition %" PRIu64 ": %s", c->part->group,
-		        r == RESULT_UNAVAILABLE ? "no node answers" : result_info(r)->name);
+		        r == RESULT_UNAVAILABLE ? "no node responds" : result_info(r)->name);
 	list_copies(c);
 	buf_fini(&q);
 	buf_fini(&answer);

@@ -90,7 +90,7 @@ int scrub_open(struct scrub *s, const struct scrub_options *o)
 	case 0:
 		break;
 	case 1:
-		log_err("%s: there is no cluster", s->home);
+		log_err("%s: there is no cluster in this directory; check --home or DDB_HOME", s->home);
 		home_installed_mention(s->home);
 		return DDB_EXIT_USAGE;
 	default:
@@ -128,7 +128,7 @@ int scrub_lock(struct scrub *s)
 	if (s->lock < 0) {
 		code = file_failed(path);
 	} else if (flock(s->lock, LOCK_EX | LOCK_NB) != 0) {
-		log_warn("another run is under way (%s)", path);
+		log_warn("another run is under way (it has locked %s); try again later", path);
 		code = DDB_EXIT_BUSY;
 	}
 	free(path);

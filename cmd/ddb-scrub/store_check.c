@@ -115,7 +115,7 @@ int store_check(struct scrub *s, const char *node, size_t *found, uint64_t *byte
 		if (code == 0)
 			finding_resolve(s, scope, since);
 	} else {
-		log_info("node %s: its store is not on this host", node);
+		log_info("node %s: its store is not on this host, so it is skipped", node);
 	}
 	*found = c.found;
 	*bytes = c.bytes;

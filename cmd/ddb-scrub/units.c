@@ -61,7 +61,7 @@ static int add_table(struct scrub *s, struct units *u, const char *name)
 	if (r == RESULT_NO_TABLE)
 		return 0;
 	if (r != RESULT_OK) {
-		log_err("table %s: the cluster does not answer", name);
+		log_err("table %s: the cluster does not respond; see `ddb status`", name);
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	parts = !regions || is_global(&p.table) ? p.parts : 0;

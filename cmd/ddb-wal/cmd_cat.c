@@ -111,7 +111,7 @@ int cmd_cat(int argc, char **argv)
 	enum scan_verdict v;
 
 	if (!c.json && isatty(STDOUT_FILENO))
-		opt_fail(&usage, "standard output is a terminal: use a pipe, or --json");
+		opt_fail(&usage, "standard output is a terminal, and the output is binary: use a pipe, or --json");
 	c.progress = meter_line_begin(NULL, METER_LINE_QUIET_MS);
 	if (!c.json)
 		stream_put_head(&c.out);

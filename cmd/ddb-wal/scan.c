@@ -176,7 +176,7 @@ static enum scan_verdict read_headers(struct scanner *s)
 		v = wal_segment_header_get((struct bytes){ raw, got }, &f->header);
 		if (v == WAL_SEGMENT_NEWER) {
 			log_err("%s: format version %" PRIu32 " needs a reader of version %" PRIu32
-			        "; this program reads up to %u",
+			        "; this program reads up to %u, so use a newer ddb-wal",
 			        f->path, f->header.version, f->header.reader_version, WAL_SEGMENT_VERSION);
 			return SCAN_REFUSED;
 		}

@@ -61,7 +61,8 @@ static bool awaits_key(const struct predecessor *link, struct records *l)
 	for (struct record *r = l->v; r < l->v + l->n; r++) {
 		if (r->code == DDB_EXIT_REFUSED && link != NULL &&
 		    (link->is_fork || follows_readable || predecessor_has_later_id(link, r->id))) {
-			log_warn("%s of the timeline %s cannot be read, and is not listed", r->id, r->folder);
+			log_warn("backup or job %s of the timeline %s cannot be read, and is not listed", r->id,
+			         r->folder);
 			r->code = DDB_EXIT_IO;
 		}
 		awaits |= r->code == DDB_EXIT_REFUSED;
@@ -113,7 +114,7 @@ static int add_folder(struct listing *l, struct archive *of, const struct predec
 	records_add_all(&l->all, &f->records);
 	if (code == 0 || link == NULL || !may_leave_out(of, link, code))
 		return code;
-	log_warn("the timeline %s cannot be read, so its records are not listed", of->id);
+	log_warn("the timeline %s cannot be read, so its backups and jobs are not listed", of->id);
 	return 0;
 }
 

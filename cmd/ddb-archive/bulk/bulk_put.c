@@ -403,7 +403,7 @@ static int put_files(struct bulk_put *m)
 		return code;
 	r = end_report(m);
 	if (r != REPO_OK && code != 0)
-		log_err("the report is incomplete: %s", repo_why(m->report.bucket.repo));
+		log_err("the bulk put's report is incomplete: %s", repo_why(m->report.bucket.repo));
 	return code != 0 ? code : export_target_check(m->r, m->report.bucket.repo, r);
 }
 

@@ -249,7 +249,7 @@ static enum repo_result load_legacy(struct archive *a, struct legacy_tables *tab
 	if (r == REPO_NO_KEY && strcmp(a->id, a->timeline) != 0) /* a predecessor's older objects may have other keys */
 		r = REPO_OK;
 	if (r == REPO_OK && h->serial == LEGACY_HEARTBEAT_CONVERTED) {
-		log_warn("the folder %s has lost its manifest, which was in %s/" COMMIT_DIR, a->id, a->id);
+		log_warn("the archive folder %s has lost its manifest, which was in %s/" COMMIT_DIR, a->id, a->id);
 		*h = (struct heartbeat){ .serial = 0 };
 		return REPO_OK;
 	}

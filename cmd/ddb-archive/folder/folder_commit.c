@@ -232,7 +232,7 @@ static enum repo_result begin_next(struct archive *a, const struct folder_state 
 static void note_storing(const struct committing *c, uint64_t value)
 {
 	if (c->turn >= 0 && pwrite(c->turn, &value, sizeof value, 0) < 0 && ftruncate(c->turn, 0) != 0)
-		log_warn("cannot write the lock file of commits: %m");
+		log_warn("cannot write the lock file for the archive's manifest: %m");
 }
 
 bool folder_is_storing(const struct archive *a, const struct heartbeat *h)

@@ -188,7 +188,7 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	case 0:
 		break;
 	case 1:
-		log_err("%s: there is no cluster", a->home);
+		log_err("%s: there is no cluster in this directory; check --home or DDB_HOME", a->home);
 		home_installed_mention(a->home);
 		return DDB_EXIT_USAGE;
 	default:

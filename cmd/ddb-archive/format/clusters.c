@@ -97,7 +97,8 @@ int clusters_need_other(struct archive *view)
 		log_err("--cluster %s: that is this cluster; name a lost one, or leave the option out", view->id);
 		code = DDB_EXIT_USAGE;
 	} else if (code == 0 && !has) {
-		log_err("the repository has no archive of cluster %s; name the one that has it with --repo", view->id);
+		log_err("the repository has no archive of cluster %s; give the correct repository with --repo",
+		        view->id);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	return code;
@@ -154,8 +155,8 @@ static bool is_replaced(const struct clusters *c, struct listed_cluster *x)
 		    fate == PREDECESSOR_WENT_ON)
 			continue;
 		if (fate == PREDECESSOR_SILENT)
-			log_warn("cluster %s is left out, because %s has succeeded it; if that was a rehearsal, "
-			         "give --cluster %s",
+			log_warn("cluster %s is left out, because %s has replaced it; if that recovery was a "
+			         "rehearsal, give --cluster %s",
 			         x->view.id, o->view.id, x->view.id);
 		return true;
 	}
@@ -245,8 +246,8 @@ static int choose_one(const struct clusters *c, const struct archive_options *o,
 	if (c->n > 1)
 		log_err("the repository has several clusters: name one with --cluster");
 	else if (o->repo != NULL)
-		log_err("--repo %s has no archive of another cluster; a repository has a folder whose name is "
-		        "32 hexadecimal digits",
+		log_err("--repo %s has no archive of another cluster; give the directory that contains the folder "
+		        "named after the cluster's id (32 hexadecimal digits)",
 		        o->repo);
 	else
 		log_err("the repository has no other cluster's archive: load the lost one's recovery kit with "

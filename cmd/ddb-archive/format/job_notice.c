@@ -96,7 +96,8 @@ void job_notice_end(const struct archive *a, const struct job_notice *n)
 	enum result r = send_notice(a, admin_job_end, n);
 
 	if (r != RESULT_OK)
-		log_info("%s %s: the catalogue has not noted its end yet (%s)", n->kind, n->id, result_info(r)->name);
+		log_info("%s %s: cannot mark it as finished in the catalogue yet (%s)", n->kind, n->id,
+		         result_info(r)->name);
 }
 
 void job_notice_error(const struct archive *a, const struct job_notice *n)
@@ -134,7 +135,7 @@ static int claim(const struct archive *a, struct bytes table, uint64_t renewed)
 	case RESULT_CONFLICT:
 		return archive_error(a, DDB_EXIT_BUSY, "table %.*s: another host is filling it", BYTES_ARG(table));
 	case RESULT_IN_USE:
-		log_warn("table %.*s: another host has filled it", BYTES_ARG(table));
+		log_warn("table %.*s: another host has filled it, so this restore or import stops", BYTES_ARG(table));
 		return DDB_EXIT_INCOMPLETE;
 	case RESULT_NO_TABLE:
 		return archive_error(a, DDB_EXIT_NEGATIVE, "table %.*s was dropped while it was restored",

@@ -284,8 +284,9 @@ static int read_file(struct import *m, const struct import_source *s)
 		reject_item(m, s->name, f.line, f.message); /* counts for the rest of the file */
 	}
 	if (f.doubtful > 0)
-		log_warn("%s, line %" PRIu64 ": a key like 1.200 is imported as 1.2, as in DynamoDB; if the point is a "
-		                             "thousands separator, use ddb load --decimal-comma",
+		log_warn("%s, line %" PRIu64
+		         ": a numeric key attribute like 1.200 is imported as 1.2, as in DynamoDB; if the point is a "
+		         "thousands separator, use ddb load --decimal-comma",
 		         s->name, f.doubtful);
 	if (code == 0) /* else the next attempt reads the file from its beginning */
 		m->bytes += import_file_bytes(&f);

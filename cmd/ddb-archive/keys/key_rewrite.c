@@ -118,7 +118,8 @@ static int rewrite_predecessors(struct rewrite *w, struct archive *a)
 
 		walk.code = succession_state(a, walk.view.id, &state);
 		if (walk.code == 0 && state == SUCCESSION_INHERITED)
-			log_warn("the objects of cluster %s keep their keys until `ddb-archive take-over --cluster %s`",
+			log_warn("the objects of cluster %s keep their old archive keys until you run "
+			         "`ddb-archive take-over --cluster %s`",
 			         walk.view.id, walk.view.id);
 		else if (walk.code == 0 && state == SUCCESSION_TAKEN)
 			walk.code = rewrite_folder(w, &walk.view);

@@ -13,8 +13,8 @@ int legacy_copy_begin(struct legacy_copy *c)
 	c->rounds = times.objects.n;
 	c->is_suspect = times.is_unreadable;
 	if (c->is_suspect)
-		log_err("%s/%s needs a missing key, or is damaged: tables may be restored to earlier times than "
-		        "possible, and not to a common time",
+		log_err("%s/%s is damaged, or its archive key is missing: tables may be restored without their latest "
+		        "writes, and each to a different time",
 		        c->a->id, row_list_at(&times.objects, c->rounds - 1).key);
 	legacy_times_fini(&times);
 	return r == REPO_OK ? 0 : archive_failed(c->a, c->a->id, r);

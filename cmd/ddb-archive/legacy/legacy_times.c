@@ -76,7 +76,7 @@ enum repo_result legacy_times_read(struct archive *a, struct legacy_times *out)
 	out->is_unreadable = r == REPO_DAMAGED || (r == REPO_NO_KEY && strcmp(a->id, a->timeline) != 0);
 	if (!out->is_unreadable)
 		return r;
-	log_warn("%s; the latest times of that folder may be left out", repo_why(a->repo));
+	log_warn("%s; the latest writes in this archive may not be restorable", repo_why(a->repo));
 	return REPO_OK;
 }
 

@@ -176,7 +176,7 @@ static int find_present(struct prune *p, struct archive *a)
 	p->present = end > 0 && end + PRUNE_PLAN_DAY_US < p->now && control_plane_is_up(a) ? end : p->now;
 	if (p->present < p->now)
 		log_warn("prune: the archive ends %" PRIu64 " days before this host's clock, so retention is measured "
-		                                            "from its end; check the clock, and `ddb-archive status`",
+		         "from its end; check the clock, and `ddb-archive status`",
 		         (p->now - end) / PRUNE_PLAN_DAY_US);
 	p->leap = p->present - MIN(p->present, steady);
 	p->present -= p->leap;
@@ -234,7 +234,7 @@ static int report_leftovers(const struct prune *p, struct archive *a)
 	int code = 0;
 
 	if (repo_kept(a->repo, &why) > 0)
-		log_warn("prune: the bucket keeps the versions of deleted objects (%s); allow the key "
+		log_warn("prune: the bucket keeps the versions of deleted objects (%s); allow the S3 access key "
 		         "s3:ListBucketVersions and s3:DeleteObjectVersion, or let a lifecycle rule expire them",
 		         why);
 	buf_fmt(&what, "%" PRIu64 " objects with ", p->erase.stayed);

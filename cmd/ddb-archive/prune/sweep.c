@@ -305,8 +305,8 @@ static int delete_unnamed(struct sweep *s)
 	if (code != 0 || (code = branch_find_lost(s->a, &put_back)) != 0)
 		return code;
 	if (put_back > 0) {
-		log_warn(
-			"no objects are deleted, because an archive that had vanished is back; run `ddb-archive mend`");
+		log_warn("no objects are deleted, because an archive that had vanished is back; run `ddb-archive mend` "
+		         "to merge it into the current one");
 		return 0;
 	}
 	code = erase_objects(s->a, s->erase, &s->expired);

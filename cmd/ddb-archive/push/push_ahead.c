@@ -146,8 +146,8 @@ void push_ahead_settle(struct archive *a, struct push *p)
 	item_build_close(&b);
 	if (rpc_admin_tell(a->link, &a->cluster,
 	                   &(struct rpc_admin){ .request = admin_update(t->name, item_build_view(&b)) }) == RESULT_OK)
-		log_warn("table %.*s: recovery was turned on by a clock that was ahead; the recovery period now starts "
-		         "at the beginning of the table's archive",
+		log_warn("table %.*s: point-in-time recovery was enabled while a clock was ahead; the recovery period "
+		         "now starts at the beginning of the table's archive",
 		         BYTES_ARG(t->name));
 	item_build_fini(&b);
 }

@@ -202,14 +202,14 @@ static void warn_of_cluster(struct archive *own, struct archive *old, const char
 		if (r.row.object != NULL)
 			found = upload_get(&here, &r.row, &raw);
 	if (!exists && rows_next(&r) && backup_list(old, &backups) == 0)
-		log_warn("this cluster has another archive, so %zu backup%s and the earlier times of cluster %s stay "
-		         "behind in %s.  To use them here, copy the folder %s from there into this cluster's archive.  "
-		         "Or make that this cluster's archive with `ddb config set archive`, and then run "
-		         "`ddb-archive adopt --cluster %s`.  Or restore one table: ddb-archive restore --repo %s "
+		log_warn("this cluster has another archive, so %zu backup%s and the point-in-time history of cluster "
+		         "%s stay behind in %s.  To use them here, copy the folder %s from there into this cluster's "
+		         "archive.  Or switch this cluster to that repository with `ddb config set archive`, and then "
+		         "run `ddb-archive adopt --cluster %s`.  Or restore one table: ddb-archive restore --repo %s "
 		         "--cluster %s --to-time TIME --as NAME TABLE",
 		         backups.n, backups.n == 1 ? "" : "s", old->id, repo, old->id, old->id, repo, old->id);
 	else if (found == REPO_NO_KEY)
-		log_warn("this cluster is missing the key for the backups and earlier times of cluster %s; give that "
+		log_warn("this cluster is missing the archive key for the backups and history of cluster %s; give that "
 		         "cluster's " SETTINGS_ARCHIVE_KEY_FILE " to `ddb-archive key --add FILE`",
 		         old->id);
 	records_fini(&backups);
@@ -222,8 +222,9 @@ void adopt_warn(struct archive *own, struct archive *old, const char *repo)
 	struct predecessor_walk w;
 
 	if (own->repo_hash == 0 && here_lacks_some(own->home, &own->cluster)) {
-		log_warn("this cluster has no archive, so the backups and earlier times of cluster %s stay behind in "
-		         "%s.  To use them, make that this cluster's archive, and run: ddb-archive adopt --cluster %s",
+		log_warn("this cluster has no archive, so the backups and point-in-time history of cluster %s stay "
+		         "behind in %s.  To use them, make that repository this cluster's archive, and run: "
+		         "ddb-archive adopt --cluster %s",
 		         old->id, repo, old->id);
 		return;
 	}

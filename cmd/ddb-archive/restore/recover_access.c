@@ -109,7 +109,7 @@ static int send_batch(struct recovering *r)
 	clear_batch(r);
 	if (result == RESULT_OK)
 		return 0;
-	log_err("cannot recover the users, roles and keys: %s", why);
+	log_err("cannot recover the users, roles and access keys: %s", why);
 	return result == RESULT_UNAVAILABLE || result == RESULT_NOT_READY ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_NEGATIVE;
 }
 
@@ -192,8 +192,8 @@ static void keep_own(struct recovering *r, const struct access_record *old, stru
 
 	if (access_record_decode(own_item, &own, why) && bytes_eq(own.id, old->id) && bytes_eq(own.user, old->user))
 		return;
-	log_err("%s %.*s is left out%s: this cluster has another of that name", access_record_kind_name(old->kind),
-	        BYTES_ARG(old->name), old->kind == ACCESS_USER ? " with its keys" : "");
+	log_err("%s %.*s is left out%s: this cluster already uses that name", access_record_kind_name(old->kind),
+	        BYTES_ARG(old->name), old->kind == ACCESS_USER ? " with its access keys" : "");
 	r->incomplete = true;
 	if (old->kind == ACCESS_USER)
 		MEM_PUSH(r->taken, r->ntaken, old->name);
@@ -240,17 +240,17 @@ static void tell_outcome(const struct recovering *r)
 	log_warn("%s %zu user%s, %zu role%s and %zu key%s", r->o->dry_run ? "would recover" : "recovered", users,
 	         plural(users), roles, plural(roles), keys, plural(keys));
 	if (r->withheld > 0)
-		log_err("this cluster has had users, roles or keys already, and may have removed those that are left "
-		        "out; to add them anyway, run this again with --no-tables --merge");
+		log_err("some users, roles or access keys are left out, because this cluster has had its own and may "
+		        "have deleted these on purpose; to add them anyway, run this again with --no-tables --merge");
 	if (r->unsealable > 0)
-		log_err("left out %zu key%s, because recovering keys requires the lost cluster's " ACCESS_SEAL_FILE
-		        " (fingerprint %.*s); "
+		log_err("left out %zu key%s, because recovering access keys requires the lost "
+		        "cluster's " ACCESS_SEAL_FILE " (fingerprint %.*s); "
 		        "run this again with --no-tables --merge --access-key FILE, or make new keys with "
 		        "`ddb key create`",
 		        r->unsealable, plural(r->unsealable), BYTES_ARG(r->k->fingerprint));
 	if (!bytes_is(r->k->account, cluster_account(c)) || !bytes_is(r->k->region, c->region))
 		log_warn("the lost cluster had the account %.*s and the region %.*s, and this one has %s and %s; a "
-		         "statement that names the old ones matches nothing here, not even a Deny",
+		         "policy statement that names the old account or region matches nothing here, not even a Deny",
 		         BYTES_ARG(r->k->account), BYTES_ARG(r->k->region), cluster_account(c), c->region);
 }
 
@@ -262,7 +262,7 @@ static int recover_all(struct recovering *r)
 	/* A dry run also works while the cluster is down. */
 	if (code == 0 && (!r->o->dry_run || control_plane_is_up(r->a)) &&
 	    access_client_read(r->a->link, &r->a->cluster, RPC_ADMIN_PATIENCE_MS, r->here, why) != RESULT_OK) {
-		log_err("cannot read this cluster's users, roles and keys: %s", why);
+		log_err("cannot read this cluster's users, roles and access keys: %s", why);
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	for (struct cur c = cur_of(buf_view(&r->k->records)); code == 0 && cur_rest(&c).n > 0;)

@@ -44,9 +44,8 @@ static int check_commits(struct recover_copy *c, const struct folder_info *info)
 
 	c->is_behind = info->newest > info->head.serial || c->later > (l.n > 0 ? l.v[0].serial : info->newest);
 	if (info->lacks_key)
-		log_err("the archive %s has been encrypted with a key that this cluster does not have, so only its "
-		        "state "
-		        "from before that is recovered; `ddb kit load` adds the keys of a newer kit",
+		log_err("the archive %s has been encrypted with a key that this cluster does not have, so only data "
+		        "archived before that key came into use is recovered; load a newer kit with `ddb kit load`",
 		        c->a.id);
 	else if (c->is_behind && r == REPO_OK)
 		log_err("the archive %s is incomplete: commit %" PRIu64 " of its manifest is damaged or missing, so "
@@ -105,7 +104,7 @@ int recover_copy_open(struct recover_copy *c, const struct archive *a)
 	c->is_behind = true;
 	code = go_back(c, info.head.serial - 1, &c->base);
 	log_err("the archive %s is incomplete: pages of its newest manifest are missing, %s", a->id,
-	        code == 0 ? "so an earlier state is recovered" : "and so are those of the earlier ones");
+	        code == 0 ? "so an earlier state is recovered" : "and no earlier manifest is complete");
 	return code;
 }
 
@@ -216,7 +215,7 @@ static int check_table(struct recover_copy *c, struct recover_plan *p, struct re
 		code = try_commit(c, s, true, &s->checked, &older);
 	if (code == 0 && s->checked < s->time && !s->is_cut) {
 		if (c->missing_key != KEYRING_NONE)
-			log_err("table %s: later times need the key " KEYRING_ID
+			log_err("table %s: restoring to a later time needs the archive key " KEYRING_ID
 			        ", which the key file does not have; looking for an earlier state.  `ddb kit load` "
 			        "adds the keys of a newer kit",
 			        s->name, c->missing_key);

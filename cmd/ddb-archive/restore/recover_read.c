@@ -301,8 +301,8 @@ static void take_table(const struct sources *all, const struct source *f, struct
 		x->is_taken = true;
 		x->coverage.dropped = head->coverage.dropped;
 	} else if (head->coverage.dropped == 0 && all->p->names_n == 0) {
-		log_warn("table %s is only in the archive of an earlier cluster, and nothing shows that the lost one "
-		         "had it; to get it, repeat this command with --cluster %s %s",
+		log_warn("table %s is only in the archive of an earlier cluster, and nothing shows that the lost "
+		         "cluster had it; to recover it, repeat this command with --cluster %s %s",
 		         x->name, f->link.id, x->name);
 	}
 }
@@ -326,8 +326,8 @@ static const struct source *take_tables(const struct sources *all)
 				take_table(all, f, &f->v[i], f == all->v || has_time || is_attempt);
 		if (is_attempt && f->link.is_partial && !has_time) {
 			log_err("cluster %s was recovered from an incomplete copy of %s, and is missing some of its "
-			        "writes; if that was only an attempt, complete the copy, and recover into a new "
-			        "cluster with --cluster %s",
+			        "writes; if that recovery was only an attempt, complete the copy, and recover into a "
+			        "new cluster with --cluster %s",
 			        all->v->link.id, f->link.id, f->link.id);
 			all->p->incomplete = true;
 		}

@@ -74,8 +74,9 @@ static int check_membership(const struct archive *a, const char *name, const str
 		if (p.silent[i] != NULL && !p.gone[i])
 			silent = p.silent[i];
 	if (silent != NULL && !p.removed)
-		log_err("table %s is left out: it is global, and all its other regions must confirm that this one is "
-		        "still a member: %s; recover it again when that region responds or has been removed" OR_PLAIN,
+		log_err("table %s is left out: it is global, and all its other regions must confirm that this region "
+		        "is still a member: %s; recover it again when that region responds or has been "
+		        "removed" OR_PLAIN,
 		        name, silent);
 	else if (p.removed || !p.member)
 		log_err("table %s is left out: the other regions have removed this replica, or have lost the table; "

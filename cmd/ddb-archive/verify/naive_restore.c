@@ -152,7 +152,7 @@ static int apply_items(struct naive_replay *r, struct bytes data)
 
 		buf_clear(&key);
 		if (c.bad || key_of_item(&key, r->hasher, &r->p->table.key, item, &part) != KEY_OK) {
-			log_err("table %s: a snapshot has an item without a key", r->i->name);
+			log_err("table %s: a snapshot has an item without a primary key", r->i->name);
 			code = DDB_EXIT_NEGATIVE;
 		} else if (is_ours(r, buf_view(&key))) {
 			code = execute(r, PUT, (struct bytes[]){ buf_view(&key), item, BYTES_NONE, BYTES_NONE }, 4);
