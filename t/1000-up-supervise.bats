@@ -490,7 +490,7 @@ arguments_of() { # NAME
 	assert_output --partial ", 1 replica, "
 	ddb down
 	run -2 ddb up --replicas 3
-	assert_output --partial "has 1, which is fixed at the first start"
+	assert_output --partial "has 1 replica(s), which is fixed at the first start"
 	run -2 ddb up --replicas 2
 }
 

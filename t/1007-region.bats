@@ -76,7 +76,7 @@ link_is() { # STATE
 	run -3 ddb region add $B "http://$nobody"
 	assert_output --partial "region $B is unreachable"
 	has_event 'raised to 5 automatically'
-	assert_output --partial 'it stays in the cluster file'
+	assert_output --partial 'the region stays in the cluster file'
 	other up -d --port 0 --replicas 1 --region $B
 	run -3 ddb region add $B "http://127.0.0.1:$(<"$TEMP/other/port")"
 	assert_output --partial 'refuses the access key'

@@ -94,7 +94,7 @@ as() { # KEY REGION COMMAND...
 	run -2 ddb up --isolate --regions a,b --ephemeral
 	assert_output --partial 'cannot be combined with --isolate'
 	local_start
-	assert grep -q 'so all keys and regions share its tables' up.log
+	assert grep -q 'so all access keys and regions share its tables' up.log
 	assert grep -qx $'SharedDb:\ttrue' up.log
 	assert_equal "$(as bob us-east-1 ddb tables)" orders
 }

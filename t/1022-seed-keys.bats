@@ -184,7 +184,7 @@ catch_seeder() { # KEY
 	seed_half dan 7
 	ddb down
 	cluster_start --isolate
-	grep 'the last seed of .* did not finish' "$TEMP/up.log"
+	grep 'loading the seed data of .* did not finish' "$TEMP/up.log"
 	[ ! -e "$DDB_HOME/seeding-keys" ]
 }
 
@@ -196,7 +196,7 @@ catch_seeder() { # KEY
 	assert_equal "$(count bob)" 3
 	wait "$HELD"
 	grep ServiceUnavailable held
-	grep 'the seed of a key has taken too long' "$DDB_HOME/log/ddb.log"
+	grep "loading an access key's seed data timed out" "$DDB_HOME/log/ddb.log"
 	assert_equal "$(count ann)" 3
 }
 
@@ -236,7 +236,7 @@ catch_seeder() { # KEY
 	assert_output --regexp 'ValidationException.*The seed was not loaded for this access key: seed/notes.jsonl'
 	run -2 by bob ddb reset
 	assert_output --partial 'The reset is incomplete'
-	grep "the tables of ann@$AWS_REGION are not seeded" "$DDB_HOME/log/ddb.log"
+	grep "cannot load the seed data for the access key ann@$AWS_REGION" "$DDB_HOME/log/ddb.log"
 	run -2 count bob
 	assert_output --partial 'The seed was not loaded'
 	rm seed/notes.jsonl

@@ -98,11 +98,11 @@ setup() {
 		role create no|say who may assume the role
 		role create no --trust a --max-session 13h|--max-session
 		policy put no|put needs --policy
-		policy put table/music --read music|must come from --policy
+		policy put table/music --read music|must name its principals; use --policy
 		policy show table/music default|has no name
 		policy mode off|enforce or log
 		policy check no GetItem music|there is no caller no
-		policy check no TransactWriteItems music|no action of its own
+		policy check no TransactWriteItems music|is not a policy action
 		policy check no GetItem|needs a resource
 		policy check no GetRecords music|table/NAME/stream/LABEL
 		policy check no GetItem music --context aws:Nothing=1|is not a condition key

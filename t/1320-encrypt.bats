@@ -266,7 +266,7 @@ has_plain() {
 	run -2 ddb encrypt drop-key "$(id_of moved)" --yes
 	assert_output --partial 'key number 2 of a key command'
 	run -1 ddb encrypt rotate
-	assert_output --partial 'have the command print a new key'
+	assert_output --partial 'have the command print it first'
 	: >moved
 	cluster_stop
 	cluster_start

@@ -74,7 +74,7 @@ processes() { # FILE
 	assert_file_not_exist "$TEMP/other/tls/host.pem"
 	rm "$DDB_HOME/tls/ca-key.pem"
 	run -2 ddb cert host b.example
-	assert_output --partial 'the key of the authority is not here'
+	assert_output --partial "the certificate authority's private key is not here"
 }
 
 # What a process with the certificate of $TEMP/other hears when it says that it is a ROLE.

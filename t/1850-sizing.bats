@@ -79,7 +79,7 @@ caches_less_than() { # KB
 	assert_equal "$(in_force routers nodes cores)" '3 2 8'
 	ddb down
 	DDB_CORES=1 run -0 up
-	assert_line --partial 'this host keeps its 2 nodes in a zone, although its cores and memory call for 1'
+	assert_line --partial 'this host keeps its 2 nodes per zone, although its cores and memory are enough for only 1'
 	assert_equal "$(running router) $(running node) $(in_force nodes)" '1 2 2'
 }
 
@@ -117,12 +117,12 @@ caches_less_than() { # KB
 	up --replicas 1 --cores 8
 	run -0 ddb config set routers auto host-memory 8G
 	assert_line --regexp 'sized for 3 routers and 1 node, whose .* may take 4.[23]G of its 8(.0)?G$'
-	refute_output --partial 'limits auto'
+	refute_output --partial 'limits the automatic sizing'
 	run -0 ddb config set memory 4G
 	assert_line --partial 'sized for 1 router and 1 node'
-	assert_line --partial 'memory limits auto: the cores are enough for routers = 3'
+	assert_line --partial 'memory limits the automatic sizing; with more of it, the cores are enough for routers = 3'
 	run -0 ddb config set host-memory 8M
-	assert_line --partial 'that is more than the host has'
+	assert_line --partial 'may take more than the host has'
 	run -1 ddb doctor
 	assert_line --regexp 'ddb may use 8(.0)?M of memory.*host-memory'
 }

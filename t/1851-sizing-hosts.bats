@@ -81,7 +81,7 @@ runs() { # HOST PROGRAM COUNT
 	enrol a init --segment 8M --nodes 3
 	at a node drain a.2
 	run -0 at a config set nodes 2
-	assert_line --partial '`ddb status` shows them, or why the change waits'
+	assert_line --partial '`ddb status` shows the progress'
 	wait_for status_says 'the setting nodes of host a cannot become 2: node a.2 is draining'
 	at a node drain --cancel a.2
 	wait_for has_nodes a 'a a.2'

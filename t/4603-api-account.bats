@@ -33,7 +33,7 @@ ID=123456789012
 
 	cluster_stop
 	run -2 ddb up -d --account 210987654321
-	assert_output --partial "has $ID, which is fixed at the first start"
+	assert_output --partial "has the account $ID, which is fixed at the first start"
 }
 
 @test "an account id of other than 12 digits is refused, and fixes nothing" {

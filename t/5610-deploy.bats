@@ -132,8 +132,8 @@ all_up() {
 	# The faults never end, because nobody knows when deploy begins to watch.
 	program_is two ddb-router 'export DDB_FAULT=net.recv:ECONNRESET:/211'
 	run -1 deploy_until_fault --stay
-	assert_output --regexp 'of [0-9]+ requests since its start [0-9]+ failed'
-	assert_output --partial 'add --force to that command'
+	assert_output --regexp 'of [0-9]+ requests since it restarted, [0-9]+ failed'
+	assert_output --partial 'add --force to that `ddb deploy` command'
 	kill "${BESIDE[0]}"
 	run -0 deploy one --force
 	all_run one
@@ -182,7 +182,7 @@ all_up() {
 	kill -STOP "$paused"
 	run -1 deploy two --wait 3s
 	kill -CONT "$paused"
-	assert_output --partial 'without node a '
+	assert_output --partial 'cannot restart node a, '
 	assert_equal "$(pid_of ddb-node a)" "$old"
 }
 

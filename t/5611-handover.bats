@@ -42,7 +42,7 @@ deploy_daemons_only() {
 	printf '%s\n' '#!/bin/sh' '[ "$1" = status ]' >"$TEMP/two/ddb"
 	chmod +x "$TEMP/two/ddb"
 	run -0 ddb deploy --force "$TEMP/two"
-	assert_output --partial 'the supervisor stays, because the programs in'
+	assert_output --partial 'the supervisor keeps its version, because the programs in'
 	mv "$TEMP/ddb-two" "$TEMP/two/ddb"
 }
 

@@ -198,7 +198,7 @@ is_dead_or_gone() {
 	kill -STOP "$b"
 	wait_for eval '! ddb node safe a'
 	run -1 ddb node safe a
-	assert_output --regexp '^ddb: a: without it [0-9]+ partitions would not serve: b is down or behind$'
+	assert_output --regexp '^ddb: a: if it stops, [0-9]+ partitions would not serve: b is down or behind$'
 	run -0 ddb node safe b
 	assert_output ''
 	kill -CONT "$b"

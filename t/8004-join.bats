@@ -135,7 +135,7 @@ is_whole() { # HOST
 	run -2 at b up --new-cluster
 	assert_output --partial '--new-cluster does not apply'
 	run -2 enrol b join --zone c
-	assert_output --partial 'is host b in zone b'
+	assert_output --partial 'already belongs to host b in zone b'
 	enrol b join "$expired"
 	at b tables
 }

@@ -207,8 +207,8 @@ static int read_action(struct check *c)
 	if (c->request.action != IAM_NO_ACTION)
 		return 0;
 	if (strcasestr(name, "Transact") != NULL || strcasestr(name, "Execute") != NULL)
-		log_err("%s has no action of its own; check those of its items or statements, such as PutItem or "
-		        "PartiQLSelect",
+		log_err("%s is not a policy action; check the actions of the items or statements in it, such as "
+		        "PutItem or PartiQLSelect",
 		        name);
 	else
 		log_err("\"%s\" is not an action; name one without wildcards, such as GetItem or sts:AssumeRole", name);
@@ -442,7 +442,7 @@ static int load_resource(struct check *c)
 		return add_policy(c, IAM_POLICY_TRUST, role.trust, path, NULL);
 	}
 	if (path != NULL)
-		log_info("note: that resource is not of this region and account, so its policy and tags are left out");
+		log_info("note: the resource is in another region or account, so its policy and tags are ignored");
 	return 0;
 }
 
@@ -584,7 +584,8 @@ static bool is_bucket_open(const struct check *c)
 	for (enum access_kind kind = ACCESS_USER; c->o->files.n == 0 && kind <= ACCESS_ROLE; kind++)
 		for (const struct access_entry *at = NULL; records_next(&c->records, kind, &at, &h);)
 			if (names_bucket(&h, bucket)) {
-				log_info("note: the bucket needs an Allow, because a policy of %s/%.*s names it",
+				log_info("note: the bucket needs an Allow statement for each caller, because a policy "
+				         "of %s/%.*s names it",
 				         access_record_kind_name(kind), BYTES_ARG(h.name));
 				return false;
 			}

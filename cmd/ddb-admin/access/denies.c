@@ -142,7 +142,7 @@ static void write_merged(const struct merger *m, struct bytes last, struct buf *
 static int replace_with_merged(const struct merger *m, struct bytes last, struct buf *out)
 {
 	if (m->with_variables != NULL && m->with_plain_text != NULL) {
-		log_err("${...} is a variable in %s, but plain text in %s; give both the same Version",
+		log_err("${...} is a variable in %s, but plain text in %s; give both policies the same Version",
 		        document_name(m->with_variables), document_name(m->with_plain_text));
 		return DDB_EXIT_USAGE;
 	}

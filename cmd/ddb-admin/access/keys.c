@@ -142,7 +142,8 @@ static int print_fresh(const struct key_job *j, const char *endpoint)
 	}
 	code = out_write(buf_view(&text));
 	if (code != 0)
-		log_info("note: the key exists, but its secret is lost; run `ddb key revoke %s`", j->fresh.id);
+		log_info("note: the access key was created, but its secret was not printed; run `ddb key revoke %s`",
+		         j->fresh.id);
 	text_forget(&text);
 	return code;
 }
@@ -175,8 +176,8 @@ static int issue(struct key_job *j, int (*plan)(void *job))
 		return code;
 	endpoint = home_endpoint(j->records.home);
 	if (endpoint == NULL && !j->json) {
-		log_err("no router of this home is ready, so a shell would have no endpoint; wait for it, or use "
-		        "--json");
+		log_err("no router of this home is ready, so there is no endpoint to print with the access key; wait "
+		        "until one is ready, or use --json");
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	if (cred_make(&j->fresh) != 0) {
@@ -248,7 +249,7 @@ static int find_keys(const struct key_job *j, const struct records_key **keys, s
 		return DDB_EXIT_USAGE;
 	}
 	if (!records_find(&j->records, ACCESS_USER, word, &found)) {
-		log_err("there is no key and no user %.*s; `ddb key list` shows them", BYTES_ARG(word));
+		log_err("there is no access key or user named %.*s; see `ddb key list`", BYTES_ARG(word));
 		return DDB_EXIT_NEGATIVE;
 	}
 	*keys = records_keys(&j->records, word, n);
@@ -279,8 +280,8 @@ static int find_rotated(const struct key_job *j, struct access_record *best)
 	}
 	if (code != 0 || equals == 1)
 		return code;
-	log_err("user %s has several keys; name one of those that `ddb key list %s` shows", j->line.operand[0],
-	        j->line.operand[0]);
+	log_err("user %s has several keys; give one of the access key ids that `ddb key list %s` shows",
+	        j->line.operand[0], j->line.operand[0]);
 	return DDB_EXIT_USAGE;
 }
 
@@ -388,7 +389,7 @@ static int plan_new_seal(void *job)
 	if (n == 0)
 		return records_new_seal(&j->records);
 	log_err("existing access keys are encrypted with the cluster's " ACCESS_SEAL_FILE
-	        "; revoke all %zu of them first",
+	        "; revoke all %zu of them before you replace that file",
 	        n);
 	return DDB_EXIT_NEGATIVE;
 }

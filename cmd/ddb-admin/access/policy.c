@@ -54,7 +54,7 @@ static int open_holder(struct policy_job *j)
 	int code;
 
 	if (names_resource(j) && j->line.operands > 1)
-		opt_fail(j->line.usage, "a table has one policy, which has no name");
+		opt_fail(j->line.usage, "a table has one policy, which has no name; omit the name");
 	if (names_resource(j) && !bytes_utf8(bytes_str(j->line.operand[0])))
 		opt_fail(j->line.usage, "the name of the table is not UTF-8");
 	code = records_open(&j->records, &j->where);
@@ -204,7 +204,7 @@ static int put(void *job)
 
 	if (names_resource(j) && (o->files.n == 0 || o->read.n > 0 || o->write.n > 0))
 		opt_fail(j->line.usage,
-		         "the policy of a table names its principals, so it must come from --policy FILE");
+		         "the policy of a table must name its principals; use --policy FILE, not --read or --write");
 	code = names_resource(j) ? denies_read(&o->files, policy_kind(j), &j->policy, NULL)
 	                         : rights_policy(o, &j->policy);
 	if (code == 0 && j->policy.n == 0)

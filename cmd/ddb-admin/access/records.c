@@ -239,7 +239,7 @@ int records_secret(struct records *r, const struct access_record *key, struct bu
 
 	if (code != 0 || access_seal_get_secret(&r->seal, key->name, key->sealed, out))
 		return code;
-	log_err("the secret of key %.*s cannot be unsealed with %s/" ACCESS_SEAL_FILE "; revoke that key",
+	log_err("the secret of access key %.*s cannot be decrypted with %s/" ACCESS_SEAL_FILE "; revoke that key",
 	        BYTES_ARG(key->name), r->home);
 	return DDB_EXIT_NEGATIVE;
 }

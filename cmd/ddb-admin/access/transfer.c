@@ -176,8 +176,8 @@ static int import_key(struct import *m, struct keyfile_entry *e)
 	int code;
 
 	if (records_is_root(m->records, key->name)) {
-		log_err("%s: line %u: %.*s is a root key in %s/credentials, and would keep all rights; remove it from "
-		        "one of the two files",
+		log_err("%s: line %u: %.*s is a root key in %s/credentials, and would keep all rights; remove the key "
+		        "from that file, or from the file that you import",
 		        m->name, e->line, BYTES_ARG(key->name), m->records->home);
 		return DDB_EXIT_USAGE;
 	}

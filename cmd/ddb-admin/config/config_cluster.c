@@ -236,13 +236,14 @@ static void tell_consequences(const struct config_edit *e, const struct change *
 	const char *old = c->old != NULL ? c->old : home_has(e->home, "archive") ? in_home : NULL;
 
 	if (old != NULL && strcmp(old, url != NULL ? url : in_home) != 0)
-		log_info("note: the backups and earlier times in %s are not moved, and no longer pruned or listed; "
-		         "`ddb-archive list --repo URL` and `ddb-archive restore --repo URL` still reach them",
+		log_info("note: the backups and point-in-time recovery data in %s are not moved, and no longer pruned "
+		         "or listed; `ddb-archive list --repo URL` and `ddb-archive restore --repo URL` still reach "
+		         "them",
 		         old);
 	if (old != NULL && url != NULL && strcmp(old, url) != 0 &&
 	    (home_has(e->home, "archive-state/adopted") || has_predecessor(old, e)) && !has_predecessor(url, e))
-		log_info("note: this cluster has the tables of a lost one; if %s contains the lost cluster's archive, "
-		         "`ddb-archive adopt` inherits its backups and earlier times",
+		log_info("note: this cluster has the tables of a lost cluster; if %s contains the lost cluster's "
+		         "archive, `ddb-archive adopt` inherits its backups and point-in-time recovery data",
 		         url);
 	if (hosts && url == NULL)
 		log_warn("the cluster has no archive now: nothing is archived, and no backup can be made");
@@ -280,7 +281,7 @@ static int prepare_bucket(const struct config_edit *e, struct change *c)
 	buf_u8(&c->words, 0);
 	c->value = (const char *)c->words.p;
 	if (c->value[given] != '\0')
-		log_info("note: the environment or the profile adds:%s", c->value + given);
+		log_info("note: added from the environment or the AWS profile:%s", c->value + given);
 	code = put_archive(&c->wanted, c->value);
 	if (code == 0)
 		prepare_key(e, &c->wanted.archive);
@@ -294,8 +295,8 @@ static int allow_sse(const struct config_edit *e)
 	                                            : DDB_EXIT_USAGE;
 
 	if (code == DDB_EXIT_NEGATIVE)
-		log_err("nothing was changed: earlier versions cannot start with sse, so it needs format level %u; "
-		        "with all nodes up, run `ddb upgrade finish` first",
+		log_err("nothing was changed: earlier versions cannot start with the archive option sse, so it needs "
+		        "format level %u; with all nodes up, run `ddb upgrade finish` first",
 		        FORMAT_LEVEL_ARCHIVE_SSE);
 	cluster_fini(&now);
 	return code == DDB_EXIT_NEGATIVE ? DDB_EXIT_REFUSED : code;

@@ -128,7 +128,7 @@ int config_edit_unseal(struct config_edit *e, const char *file, struct buf *out)
 	int code = need_seal(e);
 
 	if (code == 0 && (sealed == NULL || !settings_copy_unseal(&e->seal, name, *sealed, out))) {
-		log_err("the secret %s cannot be unsealed with %s/" ACCESS_SEAL_FILE "; `ddb status` says what to do",
+		log_err("the secret %s cannot be decrypted with %s/" ACCESS_SEAL_FILE "; `ddb status` says what to do",
 		        file, e->home);
 		code = DDB_EXIT_NEGATIVE;
 	}

@@ -196,7 +196,7 @@ static int make_text(const char *home, const struct cluster *c, const struct con
 		/* The file as it is has the line numbers that the user sees. */
 		if (changes->unset.n == 0 || settings_file_load(home, SETTINGS_FILE_HOST, &stored) >= 0)
 			log_err("%s, %.*s", path, BYTES_ARG(why));
-		log_err("nothing was changed; fix the file first");
+		log_err("nothing was changed; fix the settings file first");
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0 && parses && !would_start(home, c, changes, &stored, &why)) {

@@ -105,8 +105,8 @@ static void warn_of_peers(const struct config_edit *e, const struct cred *keys, 
 		char *here = home_region_of(e->home, p->region);
 
 		if (p->profile == NULL && here == NULL)
-			log_warn("requests to %s were signed with this key, and now use the next root key; if that "
-			         "region does not have it, run `ddb region add %s URL --profile NAME`",
+			log_warn("requests to %s were signed with the revoked root key, and now use the next root key; "
+			         "if that region does not have it, run `ddb region add %s URL --profile NAME`",
 			         p->region, p->region);
 		free(here);
 	}
@@ -149,7 +149,8 @@ static int run(struct config_edit *e, struct key_change *c)
 	bool shares = strcmp(first, e->home) != 0;
 
 	if (shares)
-		log_err("the regions of %s share the root keys of the first; run this command without --region", first);
+		log_err("the regions of %s share the first region's root keys; run this command without --region",
+		        first);
 	free(first);
 	return shares ? DDB_EXIT_USAGE : config_edit_run(e, settings_msg_part_name(SETTINGS_PART_ROOT_KEYS), plan, c);
 }

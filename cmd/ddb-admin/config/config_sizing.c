@@ -22,12 +22,13 @@ static void warn_of_memory(struct sizing_host h, const struct sizing *z)
 	struct sizing ample;
 
 	if (z->total_bytes > h.resources.memory_bytes)
-		log_warn("that is more than the host has; check host-memory and the other *-memory settings");
+		log_warn("the caches and buffers may take more than the host has; check the *-memory settings");
 	h.resources.memory_bytes = settings_info(SETTING_HOST_MEMORY)->max;
 	ample = sizing_derive(&h);
 	if (ample.routers > z->routers || ample.nodes > z->nodes)
-		log_warn("memory limits auto: the cores are enough for routers = %u and nodes = %u", ample.routers,
-		         ample.nodes);
+		log_warn("memory limits the automatic sizing; with more of it, the cores are enough for routers = %u "
+		         "and nodes = %u",
+		         ample.routers, ample.nodes);
 }
 
 void config_sizing_tell(const char *home, const struct cluster *c, const struct config_running *running,
@@ -50,5 +51,5 @@ void config_sizing_tell(const char *home, const struct cluster *c, const struct 
 	         figure_bytes(z.total_bytes).text, figure_bytes(h.resources.memory_bytes).text);
 	warn_of_memory(h, &z);
 	if (resizes && running->n > 0)
-		log_info("the nodes change in the background; `ddb status` shows them, or why the change waits");
+		log_info("nodes are added or removed in the background; `ddb status` shows the progress");
 }

@@ -184,10 +184,11 @@ static int take_key(struct config_edit *e, const char *file, const char *profile
 		config_travel_print_key(&text, &k);
 		code = config_edit_seal(e, file, buf_view(&text));
 		if (code == 0)
-			log_info("note: all hosts will use the key %.*s for %s; to replace it, run this command again",
+			log_info("note: all hosts will use the access key %.*s for %s; to replace it, run this command "
+			         "again",
 			         BYTES_ARG(k.id), what);
 	} else if (here_lacks_some(e->home, e->cluster)) {
-		log_info("note: the key for %s is not copied: each host needs its own credentials for it", what);
+		log_info("note: the access key for %s is not copied: each host needs its own credentials", what);
 	}
 	text_forget(&text);
 	cred_free(found);

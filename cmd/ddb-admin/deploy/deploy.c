@@ -129,7 +129,8 @@ static bool can_number_memds(const struct job *j)
 	if (siblings_noted(j->home, SIBLINGS_MEMDS) <= 1 ||
 	    accepts(j, (const char *const[]){ "ddb-memds", "--number", "1", "--version", NULL }))
 		return true;
-	log_err("a host runs only one %s/ddb-memds, so nothing was changed; first run `ddb config set routers %d`",
+	log_err("this host runs several memds, but can run only one %s/ddb-memds, so nothing was changed; first run "
+	        "`ddb config set routers %d`",
 	        j->dir, SIZING_ROUTERS_PER_MEMDS);
 	return false;
 }
@@ -195,8 +196,8 @@ static int wait_safe(struct job *j, const char *node)
 	} while (unsafe > 0 && rpc_retry(j->rpc, &w));
 	cluster_state_fini(&s);
 	if (unsafe > 0) {
-		log_err("without node %s %u partition%s would not serve: %.*s", node, unsafe, unsafe == 1 ? "" : "s",
-		        BYTES_ARG(why));
+		log_err("cannot restart node %s, because %u partition%s would not serve: %.*s", node, unsafe,
+		        unsafe == 1 ? "" : "s", BYTES_ARG(why));
 		code = DDB_EXIT_NEGATIVE;
 	}
 	buf_fini(&why);
@@ -442,7 +443,7 @@ static void log_rollback_command(const struct job *j, bool rolls_back)
 	log_err("stopped%s; to go back: %s/ddb deploy%s %.*s",
 	        rolls_back ? ", and rolling back now.  If that is interrupted, use this command" : "",
 	        self != NULL ? self : ".", option, BYTES_ARG(dir));
-	log_err("if the cluster is not working at all, add --force to that command");
+	log_err("if the cluster is not working at all, add --force to that `ddb deploy` command");
 	buf_fini(&dir);
 	free(option);
 	free(self);
@@ -551,8 +552,8 @@ static int run(struct job *j)
 		return DDB_EXIT_USAGE;
 	}
 	if (!programs_followed(j->home)) {
-		log_err("the `ddb up` of this home is of an earlier version, which cannot do this: use `ddb down`, "
-		        "then `%s/ddb up`",
+		log_err("the `ddb up` of this home is of an earlier version, which does not support `ddb deploy`: use "
+		        "`ddb down`, then `%s/ddb up`",
 		        j->dir);
 		return DDB_EXIT_USAGE;
 	}

@@ -64,7 +64,7 @@ bool deploy_supervisor_check(const char *home, const char *dir)
 		if (ok && handover_socket_ask(v[i].home, v[i].all, dir, true, &why) == HANDOVER_REFUSED) {
 			log_err("%s/ddb cannot replace %s, so nothing was changed: %.*s", dir, v[i].name,
 			        BYTES_ARG(why));
-			log_err("correct that, or run `ddb down` and then `%s/ddb up`", dir);
+			log_err("fix the error above, or run `ddb down` and then `%s/ddb up`", dir);
 			ok = false;
 		}
 		free(v[i].home);
@@ -88,11 +88,11 @@ static int tell(const struct target *t, const char *dir, enum handover_answer a,
 		         "finish`",
 		         option, dir);
 	} else if (a == HANDOVER_UNABLE && !t->all) {
-		log_warn("the supervisor stays, because the programs in %s are too old to take over from it; it starts "
-		         "all further processes from there",
+		log_warn("the supervisor keeps its version, because the programs in %s are too old to take over from "
+		         "it; it starts new processes from that directory",
 		         dir);
 	} else if (a == HANDOVER_UNABLE) {
-		log_warn("%s stays, too; a region that is started again gets its version", t->name);
+		log_warn("%s keeps its version, too, and uses it for any region that it restarts", t->name);
 	} else if (a != HANDOVER_NOBODY) {
 		log_err("%s was not replaced: %.*s; the other processes have the programs in %s, so correct that and "
 		        "repeat the command",

@@ -135,7 +135,7 @@ static bool is_healthy(struct watching *g)
 		log_err("%s: canaries got %llu incorrect responses since it started: %s", g->process,
 		        (unsigned long long)seen.wrong, seen.why);
 	else if (too_many_fail(g, &s))
-		log_err("%s: of %.0f requests since its start %.0f failed", g->process, s.requests, s.failed);
+		log_err("%s: of %.0f requests since it restarted, %.0f failed", g->process, s.requests, s.failed);
 	else
 		good = true;
 	latency_fini(&s);

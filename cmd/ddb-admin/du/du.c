@@ -178,9 +178,9 @@ static void say_silent_nodes(struct du_job *j)
 		j->incomplete |= !n->measured;
 	}
 	if (undivided.n > 0)
-		log_info(
-			"no response from node %.*s, so its whole store is counted as tables, and its whole WAL as log",
-			BYTES_ARG(undivided));
+		log_info("no response from node %.*s, so its whole store is counted in the row `tables`, and its whole "
+		         "WAL in the row `log`",
+		         BYTES_ARG(undivided));
 	buf_fini(&undivided);
 }
 

@@ -102,8 +102,8 @@ static int find_running(struct job *j)
 	if (j->running.n > 0)
 		return 0;
 	option = home_option(j->home);
-	log_err("the cluster of %s is not running on this host; `ddb up%s%s` starts it, and makes the first key "
-	        "current",
+	log_err("the cluster of %s is not running on this host; `ddb up%s%s` starts it, and switches to the first host "
+	        "key in the key file or the key command's output",
 	        j->home, option,
 	        j->given.file != NULL      ? " --encryption-key FILE"
 	        : j->given.command != NULL ? " --encryption-key-command COMMAND"
@@ -238,11 +238,12 @@ static bool is_current(const struct job *j)
 static int refuse_same_key(const struct host_keys_source *at)
 {
 	if (at->file != NULL)
-		log_err("the first key of %s is current already; first run `ddb encrypt new-key %s`", at->file,
-		        at->file);
+		log_err("the first key of %s is current already, so there is no new host key to rotate to; first run "
+		        "`ddb encrypt new-key %s`",
+		        at->file, at->file);
 	else
-		log_err("the first key of the key command is current already; first have the command print a new key "
-		        "before the others; `ddb encrypt new-key -` makes one");
+		log_err("the first key of the key command is current already; to rotate, make a host key with `ddb "
+		        "encrypt new-key -`, and have the command print it first");
 	return DDB_EXIT_NEGATIVE;
 }
 
@@ -390,14 +391,14 @@ static int check_droppable(const struct job *j, uint64_t key)
 		place++;
 	if (place == keys->n) {
 		log_err("this host has no host key " KEYRING_ID "; `ddb encrypt status` lists the old ones, and "
-		        "`ddb-archive key --remove` removes one of the archive",
+		        "`ddb-archive key --remove` removes an archive key",
 		        key);
 		return DDB_EXIT_NEGATIVE;
 	}
 	code = check_unused(j, key);
 	if (code == 0 && j->source.at.file == NULL) {
-		log_err("the key " KEYRING_ID
-		        " may go, but it is key number %zu of a key command; remove it from that command's source",
+		log_err("the key " KEYRING_ID " is unused, but it is key number %zu of a key command, so ddb cannot "
+		        "remove it; remove it from that command's source",
 		        key, place + 1);
 		code = DDB_EXIT_USAGE;
 	}

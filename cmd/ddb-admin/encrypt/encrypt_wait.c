@@ -104,12 +104,12 @@ static int say_left(const struct encrypt_census_host *h, const struct progress *
 
 	report_amount(&left, p->left);
 	if (h->unknown != NULL)
-		log_err("%s, so files may be left with an old key or none; see `ddb status`, and then run `ddb encrypt "
-		        "on` again",
+		log_err("%s, so files may still be unencrypted or use an old host key; see `ddb status`, and then run "
+		        "`ddb encrypt on` again",
 		        h->unknown);
 	else
-		log_err("%.*s are left with an old key or none; the nodes keep rewriting them; run `ddb encrypt on` to "
-		        "wait again",
+		log_err("%.*s are still unencrypted or use an old host key; the nodes keep rewriting them; run `ddb "
+		        "encrypt on` to wait again",
 		        BYTES_ARG(left));
 	buf_fini(&left);
 	return DDB_EXIT_INCOMPLETE;

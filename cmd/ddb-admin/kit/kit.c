@@ -165,7 +165,7 @@ static int compose_kit(struct kit_job *j)
 	size_t kept;
 
 	if (j->drop_unused && !kit_archive_needs_only_own_keys(j->home)) {
-		log_err("no kit was written; without --drop-unused all keys are kept");
+		log_err("no kit was written; omit --drop-unused to save a kit with all archive keys");
 		return DDB_EXIT_NEGATIVE;
 	}
 	for (enum kit_part p = 0; p < KIT_PARTS; p++)
@@ -242,7 +242,8 @@ static int save(void *job)
 	if (code != 0)
 		return code;
 	if (cluster_archives_all(&j->cluster) && j->own.part[KIT_BUCKET_KEY_ID].n == 0)
-		log_warn("the kit has no key for the bucket, so a recovery also needs this host's profile or role");
+		log_warn("the kit has no key for the bucket, so a recovery also needs this host's AWS profile or IAM "
+		         "role");
 	if (!to_stdout)
 		log_info("%s gives access to all data in the archive; move it to a safe place outside the cluster",
 		         j->file);

@@ -194,8 +194,8 @@ static int set_archive(const char *home, const struct cluster *c, const struct k
 	if (code == 0)
 		code = config_cluster_change(home, c, SETTINGS_DOC_ARCHIVE, value, false);
 	if (code != 0)
-		log_err("the kit's keys are loaded; if the archive has moved, or its bucket has a new key, continue "
-		        "with `ddb config set archive`");
+		log_err("the kit's keys are loaded, but setting its archive failed; if the archive has moved, or its "
+		        "bucket has a new access key, use `ddb config set archive`");
 	unlink(cacert);
 	free(cacert);
 	free(value);

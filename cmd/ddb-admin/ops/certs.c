@@ -125,8 +125,8 @@ static size_t find_roles(const struct certs *c, char **names, size_t n, char *ro
 			roles[k++] = mem_str(kinds[i].role);
 	}
 	if (k == 0)
-		log_warn("the cluster file has no address tls:%s:PORT: this certificate is for commands such as `ddb "
-		         "status` alone",
+		log_warn("the cluster file has no address tls:%s:PORT: this certificate is only for commands such as "
+		         "`ddb status`, not daemons",
 		         names[0]);
 	roles[k++] = mem_str("tool");
 	return k;
@@ -235,8 +235,8 @@ static int read_authority(const struct certs *c, struct buf *pem, struct buf *ke
 	if (found == 1)
 		found = read_home_file(c->home, HOST_CERT_AUTHORITY_KEY, key);
 	if (found == 0)
-		log_err("%s/tls: the key of the authority is not here; run this in the home where `ddb cert` created "
-		        "it",
+		log_err("%s/tls: the certificate authority's private key is not here; run this in the home where `ddb "
+		        "cert` created it",
 		        c->home);
 	return found == 1 ? 0 : DDB_EXIT_USAGE;
 }
@@ -251,7 +251,8 @@ static int make_host(struct certs *c, char **names, size_t n)
 	if (code == 0)
 		code = issue(c, buf_view(&authority), buf_view(&key), names, n);
 	if (code == 0 && c->out != NULL)
-		log_info("%s has what %s needs: copy it there, as the home of its processes", c->out, names[0]);
+		log_info("%s has what %s needs: copy this directory to that host, and use it as the home", c->out,
+		         names[0]);
 	if (code == 0 && c->out != NULL && home_has(c->home, HOST_KEYS_FILE) && !home_has(c->out, HOST_KEYS_FILE))
 		log_warn("the keys in %s are not encrypted until that host has a host key; delete this copy afterwards",
 		         c->out);

@@ -233,8 +233,8 @@ static int refuse_if_needed(struct job *j, const struct cluster_state *s)
 	unsafe = node_check(j->rpc, &j->cluster, s, nodes, &why);
 	free(nodes.v);
 	if (unsafe > 0)
-		log_err("%s: without it %u partition%s would not serve: %.*s", j->name, unsafe, unsafe == 1 ? "" : "s",
-		        BYTES_ARG(why));
+		log_err("%s: if it stops, %u partition%s would not serve: %.*s", j->name, unsafe,
+		        unsafe == 1 ? "" : "s", BYTES_ARG(why));
 	buf_fini(&why);
 	return unsafe > 0 ? DDB_EXIT_NEGATIVE : 0;
 }
@@ -367,8 +367,8 @@ static bool has_earlier_autoadmin(struct job *j)
 
 static int refuse_early_drain(const struct job *j, const char *why)
 {
-	log_err("%s: %s, which may lose writes, because an autoadmin from before format level %u does not wait for it; "
-	        "upgrade ddb-autoadmin first, or accept that with --force",
+	log_err("%s: %s, which may lose writes in a drain, because an autoadmin from before format level %u removes "
+	        "replicas too early; upgrade ddb-autoadmin first, or accept that with --force",
 	        j->name, why, LEVEL_COMPLETE_DRAINS);
 	return DDB_EXIT_NEGATIVE;
 }

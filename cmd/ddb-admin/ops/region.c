@@ -123,8 +123,7 @@ static int edit_peers(const struct region_job *j, bool (*change)(const struct re
 		code = edit_file(j, j->home, change);
 		if (code == 0 && here_lacks_some(j->home, &j->cluster))
 			log_info("note: this has changed only %s/cluster; run the same command on each other host of "
-			         "the "
-			         "cluster.  One host is enough while the cluster runs at format level 9; see "
+			         "the cluster.  From format level 9, changes reach all hosts of a running cluster; see "
 			         "ddb-upgrade(1)",
 			         j->home);
 	}
@@ -269,8 +268,8 @@ static int test_peer(const struct region_job *j)
 		         j->peer, j->cluster.region);
 	} else if (check.why != NULL) {
 		log_err("the region was added, but cannot be used yet: %s", check.why);
-		log_info("note: it stays in the cluster file; `ddb region list` tests it again, `ddb region add` "
-		         "replaces it, and `ddb region remove %s` removes it",
+		log_info("note: the region stays in the cluster file; `ddb region list` tests it again, `ddb region "
+		         "add` replaces it, and `ddb region remove %s` removes it",
 		         j->peer);
 		code = DDB_EXIT_INCOMPLETE;
 	}

@@ -70,7 +70,7 @@ static int read_key(const struct split_job *j, struct buf *key)
 	item_build_init(&d.build);
 	code = data_key_value(&d, &location.table.key.part[0], j->at, &v);
 	if (code == 0 && key_check(&location.table.key.part[0], v, false) != KEY_OK) {
-		log_err("--at \"%s\": no item can have this key", j->at);
+		log_err("--at \"%s\": the partition key is empty or too long", j->at);
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0) {

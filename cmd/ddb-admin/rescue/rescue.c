@@ -170,7 +170,7 @@ static int check_archive(const struct rescue *r)
 	if (r->dry_run || url == NULL)
 		return 0;
 	if (r->keep_old_hosts) {
-		log_info("--keep-old-hosts: the archive %s is not fenced, so old hosts can still write to it", url);
+		log_info("--keep-old-hosts: old hosts can still write to the archive %s, as it is not fenced", url);
 		return 0;
 	}
 	if (!r->stop_old_hosts)
@@ -279,7 +279,8 @@ static int finish(const struct rescue *r, bool reports)
 	fence_archive(r->home);
 	code = reports ? print_report(r, saved) : 0;
 	option = home_option(r->home);
-	log_info("rescued; the report and the old files are in %s, and in the directory of that name of each node",
+	log_info("rescued; the report and the old files are in %s, and each node's old files are in its subdirectory "
+	         "before-rescue-ID",
 	         saved);
 	log_info("start the cluster with `ddb up%s`.  Its items have one replica until three zones have a node, so if "
 	         "zones are missing, add nodes at once: see AFTERWARDS in ddb-rescue(1)",

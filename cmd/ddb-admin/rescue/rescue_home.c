@@ -218,8 +218,8 @@ static int load_new(const char *home, struct cluster *new)
 	int rc = cluster_load(stage, new);
 
 	if (rc > 0)
-		log_err("%s/cluster is missing, so the rescue cannot be finished; put the old files back as "
-		        "ddb-rescue(1), FILES, says",
+		log_err("%s/cluster is missing, so the rescue cannot be finished; restore the old files as described "
+		        "under FILES in ddb-rescue(1)",
 		        stage);
 	free(stage);
 	return rc == 0 ? 0 : -1;

@@ -68,7 +68,7 @@ static void launch_end(struct launch *l)
 {
 	unsetenv(l->variable);
 	if (l->cwd >= 0 && fchdir(l->cwd) != 0)
-		log_warn("returning to the working directory: %m");
+		log_warn("cannot return to the supervisor's working directory: %m");
 	if (l->cwd >= 0)
 		close(l->cwd);
 	if (l->record >= 0)

@@ -248,7 +248,8 @@ static int ask_until_over(struct attempt *a)
 	if (answered)
 		log_err("not admitted: %.*s; repeating the command does no harm", BYTES_ARG(a->why));
 	else if (e->is_init)
-		log_err("%.*s; a new cluster starts only when `ddb join` waits on all other hosts of --via",
+		log_err("%.*s; a new cluster starts only when `ddb join` waits on all other hosts named in --via; run "
+		        "it there",
 		        BYTES_ARG(a->why));
 	else
 		log_err("no host of the cluster can be reached: %.*s; check that ddb runs there and that the port is "

@@ -224,8 +224,8 @@ int enrol_home_check(struct enrol *e, const struct cluster *c)
 	}
 	if ((e->name != NULL && strcmp(e->name, n->name) != 0) || strcmp(e->zone, n->zone) != 0 ||
 	    (e->addr.port != 0 && (!cluster_is_at(n->addr, e->addr.host) || e->addr.port != at.port))) {
-		log_err("%s is host %s in zone %s at %s, port %d; `ddb up -d` starts it, and `ddb address` changes its "
-		        "address, but its name and zone cannot be changed",
+		log_err("%s already belongs to host %s in zone %s at %s, port %d; `ddb up -d` starts it, and `ddb "
+		        "address` changes its address, but its name and zone cannot be changed",
 		        e->home, n->name, n->zone, at.host, at.port);
 		return DDB_EXIT_USAGE;
 	}

@@ -111,7 +111,7 @@ static int write_host_key(const char *file, uid_t uid, gid_t gid)
 	else if (fchown(w.fd, uid, gid) != 0 || file_write_all(w.fd, buf_view(&keys)) != 0 || file_commit(&w) != 0)
 		code = file_failed(file);
 	else
-		log_info("%s has a new host key; without it nobody can read this host's disk", file);
+		log_info("%s has a new host key; keep a copy: this host's data is unreadable without it", file);
 	file_abort(&w);
 	text_forget(&keys);
 	return code;
@@ -203,7 +203,8 @@ int enrol_service_check_running(struct enrol *e)
 	if (code == 0)
 		code = cluster_load(e->home, &c) == 0 ? enrol_home_check(e, &c) : home_say_away(e->home);
 	if (code == 0 && !has_given_keys(e)) {
-		log_err("this host is running with different keys; run `ddb down --home %s`, and repeat the command",
+		log_err("this host is running with a different credentials file or host key; run `ddb down --home %s`, "
+		        "and repeat the command",
 		        e->home);
 		code = DDB_EXIT_BUSY;
 	}

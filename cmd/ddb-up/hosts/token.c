@@ -82,7 +82,9 @@ int token_make(const char *home, const struct cluster *c, struct join_token *t, 
 		if (&c->nodes[i] != own)
 			add_addr(&addrs, &c->nodes[i]);
 	if (addrs.n == 0 || !host_cert_hash(home, HOST_CERT_AUTHORITY, pin)) {
-		log_err("%s lacks " HOST_CERT_AUTHORITY " or its nodes; make the token on another host", home);
+		log_err("%s is missing " HOST_CERT_AUTHORITY
+		        " or its nodes' addresses; run `ddb token` on another host",
+		        home);
 		return DDB_EXIT_USAGE;
 	}
 	if (getrandom(secret, sizeof secret, 0) != (ssize_t)sizeof secret) {

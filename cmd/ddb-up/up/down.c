@@ -88,8 +88,8 @@ static int report_no_supervisor(const char *home, bool all, uint64_t wait_ms)
 	int code = DDB_EXIT_DONE;
 
 	if (!have_daemons_ended(home, all, wait_ms)) {
-		log_err("daemons of %s are running, but no supervisor holds its ddb.pid; send SIGTERM to their `ddb "
-		        "up`, or to each one if they were started without it",
+		log_err("daemons of %s are running, but no supervisor holds its ddb.pid; send SIGTERM to the `ddb up` "
+		        "that started them, or to each daemon if there is none",
 		        home);
 		return DDB_EXIT_INCOMPLETE;
 	}

@@ -490,7 +490,7 @@ static int run_home(struct up *u)
 	} else if (u->regions.n > 1 || home_has_regions(u->home)) {
 		code = up_regions_serve(u);
 	} else if (u->region_delay_ms != UP_UNSET) {
-		log_err("--region-delay needs --regions; for other peers, `ddb region add` has --delay");
+		log_err("--region-delay needs --regions; for a remote region, use `ddb region add --delay`");
 		code = DDB_EXIT_USAGE;
 	} else {
 		code = up_serve(u);

@@ -129,7 +129,7 @@ static int link_credentials(const struct up *u, const char *file)
 		goto out;
 	if (file_begin(&turn, path, FILE_SECRET | FILE_TURNS) == 0 && lstat(path, &st) == 0 && S_ISREG(st.st_mode) &&
 	    rename(path, old) == 0)
-		log_info("the key of %s is in %s now", path, old);
+		log_info("--credentials: the previous root key was moved from %s to %s", path, old);
 	unlink(temp);
 	if (turn.fd < 0 || symlink(absolute, temp) != 0 || rename(temp, path) != 0)
 		code = file_failed(path);
@@ -185,8 +185,8 @@ void up_home_warn_wiped(const struct up *u, const char *node)
 	    !home_mount_is_away(u->home, wal) &&
 	    (!home_has(u->home, identity) || (!home_has(u->home, wal) && has_had_log(u, node))))
 		log_warn("%s was wiped, or has lost its log: it rejoins as a new node and copies its data from the "
-		         "others.  Without others, see `ddb rescue`.  If you have added it to the cluster file "
-		         "yourself, remove that line and use `ddb node add`",
+		         "other nodes (if those are lost too, see `ddb rescue`).  If you added it to the cluster file "
+		         "by hand, remove that line and use `ddb node add`",
 		         node);
 	free(identity);
 	free(wal);
@@ -243,7 +243,8 @@ static int check_nodes(const struct up *u)
 	}
 	if (nodes == fewest)
 		return 0;
-	log_err("--nodes %zu: %s has %zu in a zone; start it without --nodes, and run `ddb config set nodes %zu`",
+	log_err("--nodes %zu: %s already has %zu node(s) per zone; start it without --nodes, and run `ddb config set "
+	        "nodes %zu`",
 	        nodes, u->home, fewest, nodes);
 	return DDB_EXIT_USAGE;
 }
@@ -259,7 +260,7 @@ static int add_gac(struct up *u)
 	if (!u->throttle || u->cluster.gac.n > 0)
 		return 0;
 	if (u->hosts) {
-		log_err("--throttle: on several hosts, add a line to the cluster file of each: gac tls:HOST:PORT");
+		log_err("--throttle: a gac is needed; add this line to each host's cluster file: gac tls:HOST:PORT");
 		return DDB_EXIT_USAGE;
 	}
 	fd = cluster_lock(u->home, &u->cluster);
@@ -282,16 +283,15 @@ static int check_isolation(const struct up *u)
 		return DDB_EXIT_USAGE;
 	}
 	if (u->isolate && !u->cluster.isolated && !u->guard.like_local) {
-		log_err("--isolate: in %s all keys and regions share the tables, which is fixed at the first start; "
-		        "choose another home with --home, or use --in-memory",
+		log_err("--isolate: in %s all access keys and regions share the tables, which is fixed at the first "
+		        "start; choose another home with --home, or use --in-memory",
 		        u->home);
 		return DDB_EXIT_USAGE;
 	}
 	if (u->isolate && !u->cluster.isolated)
-		log_warn(
-			"%s was made with -sharedDb or --seed, or by an earlier version, so all keys and regions share "
-			"its tables",
-			u->home);
+		log_warn("%s was made with -sharedDb or --seed, or by an earlier version, so all access keys and "
+		         "regions share its tables",
+		         u->home);
 	if (u->cluster.isolated && u->shared_db)
 		log_warn("-sharedDb: the tables that were made in %s without this option are kept, but not served now",
 		         u->home);
@@ -392,8 +392,8 @@ int up_home_prepare(struct up *u)
 	if (code == 0)
 		code = add_gac(u);
 	if (code == 0 && u->replicas != 0 && (cluster_replicas(&u->cluster) == 3) != (u->replicas == 3)) {
-		log_err("--replicas %u: %s has %s, which is fixed at the first start; it grows to 3 when `ddb node "
-		        "add` has given three zones a node",
+		log_err("--replicas %u: %s has %s replica(s), which is fixed at the first start; omit the option.  The "
+		        "number grows to 3 once three zones have a node (`ddb node add`)",
 		        (unsigned)u->replicas, u->home,
 		        u->replicas == 1                     ? "3"
 		        : cluster_replicas(&u->cluster) == 1 ? "1"
@@ -401,7 +401,7 @@ int up_home_prepare(struct up *u)
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0 && u->account != NULL && strcmp(u->account, cluster_account(&u->cluster)) != 0) {
-		log_err("--account %s: %s has %s, which is fixed at the first start", u->account, u->home,
+		log_err("--account %s: %s has the account %s, which is fixed at the first start", u->account, u->home,
 		        cluster_account(&u->cluster));
 		code = DDB_EXIT_USAGE;
 	}
@@ -463,7 +463,7 @@ int up_home_ephemeral(struct up *u)
 			base = dirs[i];
 	if (base == NULL) {
 		base = "/tmp";
-		log_warn("no temporary directory on a disk: the home is in memory");
+		log_warn("no temporary directory on a disk was found, so the home is in /tmp, which may be in memory");
 	}
 	if (realpath(base, real) == NULL)
 		return file_failed(base);

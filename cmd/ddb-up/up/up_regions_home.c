@@ -68,7 +68,7 @@ static int raise_level(const struct up *u)
 		return DDB_EXIT_IO;
 	}
 	if (WIFEXITED(status) && WEXITSTATUS(status) == DDB_EXIT_NEGATIVE)
-		log_err("to fix that, start the cluster without --regions, stop it, and then give --regions again");
+		log_err("to fix the error above, start the cluster without --regions, stop it, and try again");
 	return WIFEXITED(status) ? WEXITSTATUS(status) : DDB_EXIT_UNAVAILABLE;
 }
 
@@ -104,11 +104,11 @@ int up_regions_admit(const struct up *u)
 	if (rc != 0)
 		return rc > 0 ? 0 : code;
 	if (c.region == NULL)
-		log_err("%s/cluster needs the line \"region NAME\" for several regions", u->home);
+		log_err("%s/cluster has no line \"region NAME\"; add one to run several regions", u->home);
 	else if (u->regions.n > 0 && strcmp(c.region, u->regions.v[0]) != 0)
 		log_err("--regions must begin with %s, which is the region of %s", c.region, u->home);
 	else if (here_lacks_some(u->home, &c))
-		log_err("the cluster of %s spans several hosts; add its peers with `ddb region add`", u->home);
+		log_err("the cluster of %s spans several hosts; use `ddb region add`, not --regions", u->home);
 	else
 		code = c.level < FORMAT_LEVEL_GLOBAL_TABLES && home_has(u->home, "started") ? raise_level(u) : 0;
 	cluster_fini(&c);

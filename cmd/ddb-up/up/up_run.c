@@ -491,7 +491,7 @@ static bool stays_for_others(struct up *u)
 	free(notice);
 	if (!stays)
 		return false;
-	log_warn("this host stays up, but the cluster cannot serve requests until then");
+	log_warn("this host stays up, but the cluster cannot serve requests until the other hosts are up");
 	if (u->probe > 0)
 		kill(u->probe, SIGKILL);
 	on_serving(u);

@@ -157,7 +157,7 @@ void up_scrub_reap(struct up *u)
 	if (WIFEXITED(status) && WEXITSTATUS(status) == DDB_EXIT_NEGATIVE) {
 		char *option = home_option(u->home);
 
-		log_err("some data %s: ddb-scrub findings%s%s",
+		log_err("some data %s; for details, run: ddb-scrub findings%s%s",
 		        u->scrub_regions ? "differs between regions" : "is damaged, or differs between nodes", option,
 		        u->scrub_regions ? "" : " --all");
 		free(option);

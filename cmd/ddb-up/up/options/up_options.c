@@ -39,8 +39,7 @@ static void check_options(const struct opt_usage *usage, const struct up *u, con
 	if (u->isolate && u->new_cluster)
 		opt_fail(usage, "--isolate runs on one host; it cannot be combined with --new-cluster");
 	if (u->seed != NULL && !u->guard.any_key)
-		opt_fail(usage,
-		         "--seed is for tests, and needs --any-key; `ddb create` and `ddb load` fill any cluster");
+		opt_fail(usage, "--seed is for tests, and needs --any-key; otherwise use `ddb create` and `ddb load`");
 	home_seed_check_opts(usage, u->seed, &u->seed_opts);
 	if (u->throttle && (settings_state_number(&u->settings, SETTING_NO_THROTTLE) != 0 || u->guard.any_key))
 		opt_fail(usage, "--throttle cannot be combined with --no-throttle or --any-key");

@@ -363,11 +363,11 @@ static void tell_missed(const struct up *u, const struct settings_list *last)
 		quote_sh(&pairs, p->value);
 	}
 	if (flags.n > 0)
-		log_warn("the last start had%.*s, and this one does not.  To keep that for all starts: %s config "
-		         "set%s%.*s",
+		log_warn("the last start had%.*s, and this one does not.  To keep those options for all starts, run: "
+		         "%s config set%s%.*s",
 		         BYTES_ARG(flags), me, option, BYTES_ARG(pairs));
 	if (settings_list_get(last, SETTINGS_FILE_ANY_KEY) != NULL && !u->guard.any_key)
-		log_warn("the last start had --any-key, which is never stored: this one checks signatures");
+		log_warn("the last start had --any-key, which is never stored: request signatures are now checked");
 	free(option);
 	free(me);
 	buf_fini(&pairs);

@@ -36,11 +36,11 @@ void up_sizing_warn(const struct up *u)
 	h.disk_bytes = 0; /* a disk that has filled up is no reason to move data */
 	anew = sizing_derive(&h);
 	if (h.nodes == SIZING_AUTO && anew.nodes > now.nodes)
-		log_info("this host has cores for %u nodes in a zone, but runs %u, because a node should find 1 GB "
-		         "free on the disk",
+		log_info("this host has cores for %u nodes per zone, but runs %u, because each node needs 1 GB of free "
+		         "disk space",
 		         anew.nodes, now.nodes);
 	if (h.nodes == SIZING_AUTO && anew.nodes < now.nodes)
-		log_warn("this host keeps its %u nodes in a zone, although its cores and memory call for %u; `ddb "
-		         "config set nodes %u` drains the others",
+		log_warn("this host keeps its %u nodes per zone, although its cores and memory are enough for only %u; "
+		         "`ddb config set nodes %u` drains the others",
 		         now.nodes, anew.nodes, anew.nodes);
 }

@@ -33,8 +33,8 @@ static int forget_unfinished(const struct up *u)
 	int code = 0;
 
 	if (of_keys || home_has(u->home, HOME_SEED_UNFINISHED))
-		log_warn("the last seed of %s did not finish, so tables may lack items; `ddb reset --seed` makes them "
-		         "anew",
+		log_warn("loading the seed data of %s did not finish, so items may be missing; `ddb reset --seed` "
+		         "recreates the tables",
 		         u->home);
 	if (of_keys && home_remove(dir) != 0)
 		code = file_failed(dir);

@@ -32,7 +32,7 @@ static void on_late(uv_timer_t *t)
 {
 	const struct up *u = t->data;
 
-	log_err("--seed: the seed of a key has taken too long, and is ended; `ddb up --wait` sets the limit");
+	log_err("--seed: loading an access key's seed data timed out; `ddb up --wait` sets the limit");
 	kill(u->seeder.pid, SIGKILL);
 }
 
