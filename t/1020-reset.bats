@@ -197,7 +197,7 @@ definition() { # [TABLE]
 @test "seed: a bad file ends the start with its line; the next start completes the table, and later ones keep changes" {
 	mkdir seed
 	run -2 ddb local -inMemory -port 0 --seed seed
-	assert_output --partial 'this seed has no files'
+	assert_output --partial 'no files with seed data found'
 	printf '{"id":"1"}\n{"id":"stray"}\n{"di":"2"}\n' >seed/orders.jsonl
 	run -2 ddb local -port 0 --seed seed
 	assert_output --partial 'seed/orders.jsonl: it describes no table, so its items are for the table orders, which does not exist'
@@ -248,11 +248,11 @@ definition() { # [TABLE]
 	ddb reset --seed t.yaml --parameter Name=orders
 	printf 'id\ncaf\xe9\n' >orders.csv
 	run -10 ddb reset --seed orders.csv
-	assert_line --partial 'a seed cannot take that option'
+	assert_line --partial 'the option suggested above is not available for seed data'
 	for text in 'id,n:N\na,"1,000.5"\nb,"1,5"' 'id,a,b\n1,2' 'id\ta\n1\t"b"' 'id,caf\xe9\n1,2' '{"id":"caf\xe9"}' 'Resources:\n  caf\xe9: 1'; do
 		printf '%b\n' "$text" >orders.txt
 		run ! ddb reset --seed orders.txt
-		assert_output --regexp ' --[a-z].*a seed cannot take that option'
+		assert_output --regexp ' --[a-z].*the option suggested above is not available for seed data'
 	done
 	for text in 'id,n:N\na,many' 'id,id\n1,2' '{"id":' '{"name":"no key"}' 'id,n:N\na,1 --2'; do
 		printf '%b\n' "$text" >orders.txt

@@ -150,7 +150,7 @@ requests() {
 	cluster_start --replicas 1
 	begin --op Putitm --op transactgetitems
 	assert_equal "$(grep -o -e '--op .* operation' "$TEMP/trace.log")" '--op Putitm: there is no such operation'
-	wait_for grep -q 'no such request so far' "$TEMP/trace.log"
+	wait_for grep -q 'no matching request so far' "$TEMP/trace.log"
 	end
 	ddb down
 	run -4 ddb trace

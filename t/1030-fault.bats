@@ -67,7 +67,7 @@ tables_for_sdks() {
 		add --error 2|"2" is not a share
 		add --error 0|"0" is not a share
 		add --error nan|"nan" is not a share
-		add --error 1 --share 0.5|has its share already
+		add --error 1 --share 0.5|takes the share as its own value
 		add --error 1 --op putitem|no operation "putitem"
 		add --error 1 --op ddb_Testing.ClearFaults|no operation "ddb_Testing.ClearFaults"
 		add --unprocessed 1 --op GetItem|never hits GetItem, only BatchGetItem and BatchWriteItem

@@ -87,7 +87,7 @@ is_seen() { # N
 	run -2 ddb query t a --index none
 	assert_output 'ddb: t: no index named "none"'
 	run -2 ddb query t AP8= AP8= --index by-g
-	assert_output 'ddb: by-g has no sort key'
+	assert_output 'ddb: by-g has no sort key, so give only the partition key'
 	run -0 ddb desc t
 	assert_line --regexp '^index +by-g: g \(B\); global, all; ACTIVE$'
 	assert_line --regexp '^index +local: pk \(S\), g \(B\); local, keys$'

@@ -53,7 +53,7 @@ shows() { # LINES COMMAND...
 	run -2 ddb query "$T" x --index label --consistent
 	assert_output --partial 'Consistent reads are not supported on global secondary indexes'
 	run -2 ddb query "$T" x 1 --index label
-	assert_output 'ddb: label has no sort key'
+	assert_output 'ddb: label has no sort key, so give only the partition key'
 	ddb update "$T" Bach Air 'REMOVE label'
 	wait_for shows 1 ddb scan "$T" --index label --count
 }

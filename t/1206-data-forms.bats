@@ -68,7 +68,7 @@ is_seen() { # N
 	assert_equal "$(jq -cSs '.[-1].body | fromjson.Item' seen)" '{"id":{"S":"1"},"name":{"S":"Zoë"}}'
 	answers "200 $TABLE"
 	run -2 ddb put t <<<$'name,size\nZoë,1'
-	assert_output --partial 'ddb: t: standard input: line 1: neither JSON nor a row that names the key of t, id (S)'
+	assert_output --partial 'ddb: t: standard input: line 1: neither JSON nor a header row with the primary key of t, id (S)'
 }
 
 # bats test_tags=long
@@ -79,7 +79,7 @@ is_seen() { # N
 	assert_output --partial 'book.xlsx: near line 1: an Excel workbook'
 	answers "200 $TABLE"
 	run -2 ddb load t <<<$'name\nZoë\nBob'
-	assert_output --partial 'standard input: line 1: neither JSON nor a row that names the key of t, id (S)'
+	assert_output --partial 'standard input: line 1: neither JSON nor a header row with the primary key of t, id (S)'
 	for i in $(seq 9999); do echo "{\"id\":\"$i\"}"; done | gzip | head -c 9999 >cut.gz
 	answers "200 $TABLE" '200 {}'
 	run -9 ddb load t cut.gz

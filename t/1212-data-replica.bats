@@ -39,7 +39,7 @@ requests() {
 	run -0 ddb replica notes --json
 	assert_line --index 1 '{"region":"eu-west-1","status":"ACTIVE","local":false,"lag_ms":null,"link":null}'
 	run -2 ddb replica notes remove eu-west-1 --lost
-	assert_output --partial 'lost needs the home of a region that stays'
+	assert_output --partial 'lost needs the home of a remaining region'
 }
 
 @test "replica: wrong operands send nothing" {

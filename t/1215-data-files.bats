@@ -80,7 +80,7 @@ service() { # DIRECTORY
 	local_start -inMemory --seed seed
 	assert_equal "$(ddb tables | xargs)" orders-eu-west-1
 	run -0 ddb reset --seed seed
-	assert_line --partial 'shared.yml: only the parts of it that another file'
+	assert_line --partial 'shared.yml: this file is read only where another file'
 }
 
 # bats test_tags=long
@@ -106,7 +106,7 @@ service() { # DIRECTORY
 	assert_line --regexp '^ddb: things: its items in .* are not loaded'
 	mv app/raw.json .
 	run -0 ddb load --all app/serverless.yml
-	assert_line --partial 'the seed app/raw.json of Things is left out: No such file'
+	assert_line --partial 'the seed data app/raw.json of Things is left out: No such file'
 	assert_line --partial 'elsewhere: this table is left out'
 	assert_equal "$(ids things-dev)" 'a b t'
 	mv raw.json app
@@ -114,7 +114,7 @@ service() { # DIRECTORY
 	assert_output --partial 'there is no seed called lrage'
 	ddb reset
 	run -2 ddb load copy app/serverless.yml --like Things --from 2
-	assert_line --partial 'names several seeds'
+	assert_line --partial 'names several data files'
 	run -0 ddb load --all app/serverless.yml --stage live
 	assert_line --partial '`stages` does not have live'
 	assert_no_output ids things-dev
@@ -201,7 +201,7 @@ service() { # DIRECTORY
 		  Far: {Type: Custom::DynamoDBReplica, Properties: {TableName: !Ref Plain, Region: eu-west-1}}
 	END
 	run -0 ddb reset --seed t.yaml
-	assert_line 'ddb: Plain: the replica in eu-west-1 is left out of a seed; `ddb replica Plain add eu-west-1` adds it'
+	assert_line 'ddb: Plain: the replica in eu-west-1 is left out of seed data; `ddb replica Plain add eu-west-1` adds it'
 	ddb reset --drop
 	run -0 ddb create t.yaml --no-wait
 	assert_line --partial 'global: the replica in ap-south-1 is left out: the cluster has no such region'
@@ -310,8 +310,8 @@ service() { # DIRECTORY
 	assert_line --partial 'give it with --parameter env:NOT_SET=VALUE'
 	assert_line --partial 'seed/missing.json of Orders is left out'
 	assert_line --partial 'its items for nowhere are left out'
-	assert_line --partial 'bad.json: the seed continues without the rejected items'
-	assert_line --partial 'notes.txt: the seed continues without'
+	assert_line --partial 'bad.json: seeding continues without the rejected items'
+	assert_line --partial 'notes.txt: seeding continues without'
 	assert_equal "$(ids orders) / $(ids parts) / $(ids top)" '1 2 4 / p / t'
 	assert_equal "$(ddb get orders 1)" '{"from":"own","id":"1"}'
 	ddb reset --drop --seed seed

@@ -17,7 +17,7 @@ load bash/sync_within
 	ddb put "$FROM" '{"id":"2","changed":true}'
 	cp state stale
 	run -0 again --cut-over
-	assert_output --partial "the end of the changes is assumed"
+	assert_output --partial "sync assumed that it has read all changes"
 	assert_same_items
 	status_is '.phase == "cut-over" and .copied == 60 and .changes == 2 and .repaired == 0 and .read_units > 60 and .lag_s == null'
 	described "$TO" '.StreamSpecification.StreamViewType == "NEW_IMAGE"'
@@ -73,7 +73,7 @@ load bash/sync_within
 	run -1 ddb desc "$TO"
 	ddb create "$TO" --key id:N
 	run -1 begin --enable
-	assert_output --partial "the source has the key id (S), but the target $TO has id (N)"
+	assert_output --partial "the source has the primary key id (S), but the target $TO has id (N)"
 	ddb index "$FROM" add by-n=n:N
 	ddb create "$TO-2" --key id --global by-n=n:S
 	TO=$TO-2 run -0 begin --enable --check

@@ -175,7 +175,7 @@ assert_background_ends() { # STATUS
 	ddb del "$FROM" 1
 	wait_for aws_counts aws '.held > 1'
 	run -0 ddb sync "${SIDES[@]}" "$FROM=$TO" --state new --overwrite --once
-	assert_output --partial "takes the target from one with another state file"
+	assert_output --partial "with a different state file, has been writing to this target; this sync takes over"
 	assert_background_ends 7
 	status_is '.not_ready | test("another sync owns")'
 	aws_do aws 'set?late=0'

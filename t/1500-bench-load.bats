@@ -105,7 +105,7 @@ says() {
 	assert_output --partial 'give FROM-TO or FROM-TO:SHARE'
 	assert_output --partial 'FROM must be below TO'
 	run -2 ddb bench --hot 0-1 --items 1
-	assert_output --partial 'no key lies in this range'
+	assert_output --partial 'no item falls into this range'
 	run -9 ddb bench --table heated --audit "$audit/below"
 	run -9 ddb bench --table heated --audit /dev/full --workload w --rate 100 --warmup 0 --duration 50ms
 	assert_output --partial 'some keys are missing from the file'
@@ -142,7 +142,7 @@ says() {
 	run -2 ddb bench --table mixed-none --indexes 21
 	ddb bench --table plain --load --items 1 --duration 0
 	run -2 ddb bench --table plain --indexes 2 --duration 0
-	assert_output --partial 'has 0 global indexes, not 2'
+	assert_output --partial 'has 0 global indexes, but --indexes is 2'
 	(
 		unset TEMP                                   # of the cluster
 		endpoint_start

@@ -99,7 +99,7 @@ export OWN_CLUSTER=yes
 	done
 	export AWS_ACCESS_KEY_ID=first
 	run -0 ddb-trigger "$T" --starting-position TRIM_HORIZON --once -- cat
-	assert_output --regexp '^[^{]*resuming from [^{]*TRIM_HORIZON applies only if you delete it$'
+	assert_output --regexp '^[^{]*resuming from [^{]*TRIM_HORIZON applies only if you delete that file$'
 	once -- true
 	cp checkpoint before
 	AWS_ACCESS_KEY_ID=second run -2 once -- cat

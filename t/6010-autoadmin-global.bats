@@ -123,7 +123,7 @@ archived_replica() {
 	archived_replica
 	lose_b
 	run -2 ddb replica notes add $B
-	assert_output --partial "if it has lost the table"
+	assert_output --partial "if that region has lost the table"
 	ddb replica notes remove $B --lost
 	run -3 recover_b
 	assert_output --partial "the other regions have removed this replica"

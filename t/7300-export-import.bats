@@ -407,7 +407,7 @@ for v in range(3):
 	assert_line --regexp '^back +COMPLETED +arn:.*:table/back/import/'
 	assert_equal "$(ddb export "$(ddb export --list there --json | jq -r .ExportArn)" --json | jq -c '[.ItemCount, .S3Prefix]')" '[3,"a/b"]'
 	run -1 ddb import back "$url" --key id
-	assert_output --partial 'an import makes a new table'
+	assert_output --partial 'an import creates a new table'
 }
 
 # count_jobs OPERATION TABLE: how many it lists by the ARN of that table.

@@ -78,7 +78,7 @@ is_from_map() {
 	# A bucket that a home already has stays in use there.
 	mkdir "$TEMP/a/buckets/own"
 	run -0 at a export notes s3://own
-	assert_output --partial 'only this host has that directory'
+	assert_output --partial 'only this host has the bucket'
 	at a import here s3://own --key id
 	run ! at b import there s3://own --key id
 	assert_output --partial 'if another host has this bucket in its home, move it there'

@@ -46,7 +46,7 @@ static void check_sweep(const struct opt_usage *usage, struct bench_opts *o, boo
 	if (o->duration_ms == 0)
 		opt_fail(usage, "--sweep with --duration 0 measures nothing; give the length of a step");
 	if (o->rate > 0 && o->rate < BENCH_SWEEP_RATE_MIN)
-		opt_fail(usage, "with --sweep, --rate is the sustainable rate, and must be at least %d",
+		opt_fail(usage, "with --sweep, --rate must be at least %d, because each step runs at a fraction of it",
 		         BENCH_SWEEP_RATE_MIN);
 	if (o->chart != NULL && no_chart)
 		opt_fail(usage, "give either --chart or --no-chart");
@@ -108,7 +108,7 @@ static void read_options(struct job *j, int argc, char **argv)
 		         hot);
 	bench_hot_find(&o->hot, o->items);
 	if (o->hot.n == 0)
-		opt_fail(&usage, "--hot %s: no key lies in this range; widen it, or give more --items", hot);
+		opt_fail(&usage, "--hot %s: no item falls into this range; widen it, or give more --items", hot);
 }
 
 static int run_dynamo(const struct job *j, struct client *c, const char *key_name)

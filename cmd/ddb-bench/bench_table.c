@@ -89,10 +89,10 @@ static int check_table(struct client *c, const char *table, struct bytes name, u
 		log_err("%s: malformed response to DescribeTable", table);
 		code = DDB_EXIT_UNAVAILABLE;
 	} else if (!t.hash_only || !t.key_is_string) {
-		log_err("%s: the table's key must be one attribute, a string", table);
+		log_err("%s: the table's primary key must be one attribute, a string; try another --table", table);
 		code = DDB_EXIT_USAGE;
 	} else if (t.indexes != indexes) {
-		log_err("%s: the table has %u global indexes, not %u", table, t.indexes, indexes);
+		log_err("%s: the table has %u global indexes, but --indexes is %u", table, t.indexes, indexes);
 		code = DDB_EXIT_USAGE;
 	} else if (t.active) {
 		*active = true;

@@ -100,12 +100,14 @@ static int check_phase(const struct sync *s)
 	const char *file = s->o.state;
 
 	if (s->state.phase == SYNC_ENDED && !s->o.cut_over) {
-		log_err("%s: a cut-over has ended this direction, but is not complete; run --cut-over again", file);
+		log_err("%s: a cut-over has ended this direction of replication, but is not complete; run --cut-over "
+		        "again",
+		        file);
 		return DDB_EXIT_FENCED;
 	}
 	if (s->state.phase == SYNC_CUT_OVER && !s->o.cut_over && !s->o.back) {
-		log_err("%s: a cut-over has ended this direction, and the target is in use; use --back to replicate in "
-		        "the opposite direction",
+		log_err("%s: a cut-over has ended this direction of replication, and the target is in use; use --back "
+		        "to replicate in the opposite direction",
 		        file);
 		return DDB_EXIT_FENCED;
 	}
@@ -146,7 +148,7 @@ static int cut_over(struct sync *s)
 	if (code != 0)
 		return code;
 	tell_target(s, "the cut-over is complete");
-	log_info("start the new triggers, and then the writers; --strays shows any that were left behind");
+	log_info("start the new triggers, and then the writers; --strays shows later writes to the old tables");
 	log_info("to be able to switch back, stop the old triggers, and run `ddb sync --state %s --back` within 24 "
 	         "hours",
 	         s->o.state);
@@ -226,7 +228,7 @@ static int turn_round(struct sync *s)
 	if (s->o.repair)
 		sync_state_begin(&s->state, SYNC_VERIFY);
 	else if (code == DDB_EXIT_WINDOW)
-		log_warn("so switching back will verify everything");
+		log_warn("switching back will verify everything, because writes may have been missed");
 	s->state.journal.incomplete = code != 0 || s->o.repair;
 	return sync_files_save(&s->files, &s->state);
 }

@@ -46,7 +46,7 @@ static int check_pair(const struct sync_table *t)
 		log_err("%s: source and target are the same table; name another server, or TABLE=NAME",
 		        t->name[SYNC_SOURCE]);
 	else if (!bytes_eq(buf_view(&keys[SYNC_SOURCE]), buf_view(&keys[SYNC_TARGET])))
-		log_err("%s: the source has the key %.*s, but the target %s has %.*s; name another target",
+		log_err("%s: the source has the primary key %.*s, but the target %s has %.*s; name another target",
 		        t->name[SYNC_SOURCE], BYTES_ARG(keys[SYNC_SOURCE]), t->name[SYNC_TARGET],
 		        BYTES_ARG(keys[SYNC_TARGET]));
 	else
@@ -134,7 +134,8 @@ static int check_items(struct sync *s, const struct sync_table *t)
 	put_size(&sizes, s, t, SYNC_SOURCE, &source);
 	code = DDB_EXIT_NEGATIVE;
 	if (!source.more && target.items / 2 >= source.items) {
-		log_err("source and target may be swapped: %.*s; swap them, or else drop the target", BYTES_ARG(sizes));
+		log_err("source and target may be swapped: %.*s; swap --from-* and --to-*, or else drop the target",
+		        BYTES_ARG(sizes));
 	} else if (!s->o.overwrite) {
 		log_err("the target has items: %.*s; resume with the state file of the sync that wrote them, or give "
 		        "--overwrite",
@@ -243,8 +244,8 @@ static void tell_plan(const struct sync *s, const struct sync_table *t)
 	else if (strncmp(view, "NEW_", 4) != 0)
 		log_info("%s: the stream has no new images, so each change costs a read at the source", name);
 	if (reads > 0 && (s->o.read_units == 0 || s->o.read_units >= reads))
-		log_warn("%s: the source has %" PRIu64 " read units, which the copy may take from its application; "
-		         "--read-units sets a limit",
+		log_warn("%s: the source has %" PRIu64 " read units, which the copy may use up, so that your "
+		                                       "application is throttled; --read-units sets a limit",
 		         name, reads);
 	if (writes > 0 && !exists(t, SYNC_TARGET))
 		log_info("%s: the target will be on demand until the cut-over gives it the source's capacity",
@@ -254,8 +255,8 @@ static void tell_plan(const struct sync *s, const struct sync_table *t)
 	if (exists(t, SYNC_TARGET))
 		check_indexes(t);
 	if (!sync_tables_has_stream(&t->schema[SYNC_TARGET]) || t->own_stream)
-		log_info("%s: after the copy a stream shows who else writes to the target; the cut-over replaces it, "
-		         "so start triggers only then",
+		log_info("%s: after the copy, sync uses a stream on the target to detect other writers; the cut-over "
+		         "replaces that stream, so start triggers only after the cut-over",
 		         t->name[SYNC_TARGET]);
 	else
 		log_warn("%s: the target has a stream, which will get every item; keep its triggers off until the "
@@ -347,7 +348,8 @@ static int check_identity(const struct sync *s, const struct sync_table *t, enum
 	int code = t->id[side] == NULL || strcmp(id, t->id[side]) == 0 ? 0 : DDB_EXIT_NEGATIVE;
 
 	if (code != 0 && strcmp(id, t->id[!side]) == 0)
-		log_err("%s: the options make this table the %s, but in %s it is the %s; leave the options out",
+		log_err("%s: the options make this table the %s, but in %s it is the %s; leave out the --from-* and "
+		        "--to-* options",
 		        t->name[side], sync_side_names[side], s->o.state, sync_side_names[!side]);
 	else if (code != 0)
 		log_err("the %s %s at %s is not the table of %s: its TableId is %s, not %s; name the right server, or "

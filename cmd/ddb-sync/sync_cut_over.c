@@ -28,7 +28,7 @@ int sync_cut_over_check_refused(const struct sync *s)
 		}
 	}
 	if (code != 0)
-		log_err("fix those items at the source, or drop the target's index that they do not fit and add it "
+		log_err("fix the rejected items at the source, or drop the target's index that rejects them and add it "
 		        "after the cut-over; then run `ddb sync --state %s --repair`",
 		        s->o.state);
 	return code;
@@ -246,8 +246,8 @@ static int prepare(struct sync *s)
 		log_err("nothing was cut over%s",
 		        code != DDB_EXIT_FENCED ? "; the source is still the one to use" : " by this command");
 	else if (!full && !s->state.disabling)
-		log_warn("the end of the changes is assumed, because empty responses from a stream do not prove it; "
-		         "--disable-stream or --verify would have made it certain");
+		log_warn("sync assumed that it has read all changes, but empty responses from a stream do not prove "
+		         "that; --disable-stream or --verify would have made it certain");
 	return code;
 }
 
@@ -288,7 +288,7 @@ int sync_cut_over_check_strays(struct sync *s)
 		kept = kept && sync_tables_keeps_stream(t, SYNC_SOURCE);
 	code = kept ? sync_turns_look_back(s) : DDB_EXIT_WINDOW;
 	if (code == DDB_EXIT_WINDOW)
-		log_warn("the old tables' streams cannot show all writes since the cut-over");
+		log_warn("the old tables' streams cannot show all writes since the cut-over, so some may be missed");
 	if (s->writes == 0 || (code != 0 && code != DDB_EXIT_WINDOW))
 		return code;
 	log_err("somebody has written to the old tables since the cut-over, and those writes are not in the new ones; "

@@ -188,7 +188,7 @@ void sync_files_add_key(struct sync_files *f, struct sync_state *state, const st
 	}
 	state->journal.incomplete |= f->unwritten.over;
 	if (state->journal.incomplete)
-		log_warn("too many keys of the target are waiting to be compared, so a cut-over will verify "
+		log_warn("too many items of the target are waiting to be compared, so a cut-over will verify "
 		         "everything; stop other writers of the target, and run --repair");
 }
 

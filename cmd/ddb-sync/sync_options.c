@@ -24,8 +24,8 @@ static void check_modes(const struct opt_usage *u, const struct sync_opts *o)
 	bool reads = o->check || o->status || o->strays || compares;
 
 	if ((o->check || o->cut_over) + o->status + o->back + o->strays + compares > 1)
-		opt_fail(u, "give only one of --check, --status, --verify, --cut-over, --back and --strays; "
-		            "--cut-over may have --verify and --check");
+		opt_fail(u, "give only one of --check, --status, --verify, --cut-over, --back and --strays; only "
+		            "--cut-over can be combined with --verify or --check");
 	if (o->state == NULL && (!o->check || o->cut_over) && !compares)
 		opt_fail(u, "--state FILE is needed: sync saves its progress there");
 	if (o->state != NULL && (o->state[0] == '\0' || strcmp(o->state, "-") == 0))
@@ -33,7 +33,7 @@ static void check_modes(const struct opt_usage *u, const struct sync_opts *o)
 	if (o->disable_stream && !o->cut_over)
 		opt_fail(u, "--disable-stream needs --cut-over");
 	if (o->repair && reads)
-		opt_fail(u, "--repair cannot be combined with a read-only option; alone, it verifies and repairs");
+		opt_fail(u, "--repair cannot be combined with --check, --status, --strays or --verify");
 }
 
 /* A later run may have another working directory. */
@@ -215,8 +215,8 @@ int sync_options_apply(struct sync *s, struct sync_state *given)
 	if (s->state.tables_n == 0)
 		return apply_new(s, given);
 	if (s->o.status || s->read_only ? !choose_tables(given, &s->state) : !has_same_tables(given, &s->state)) {
-		log_err("these are not the tables of %s, which --status shows; leave the tables out, or name another "
-		        "file",
+		log_err("the tables given are not the tables of %s, which --status shows; leave the tables out, or "
+		        "name another --state file",
 		        s->o.state);
 		return DDB_EXIT_USAGE;
 	}

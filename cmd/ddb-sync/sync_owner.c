@@ -99,8 +99,8 @@ static int read_claims(struct sync *s, struct claim *latest)
 		if (code != 0)
 			return code;
 		if (c.state > s->state.owner && s->state.cut_overs == 0)
-			log_warn("%s: this sync takes the target from one with another state file, which will stop if "
-			         "it is still running",
+			log_warn("%s: another sync, with a different state file, has been writing to this target; this "
+			         "sync takes over, and the other one will stop if it is still running",
 			         t->name[SYNC_TARGET]);
 		latest->state = MAX(latest->state, c.state);
 		latest->process = MAX(latest->process, c.process);
@@ -129,8 +129,8 @@ int sync_owner_claim(struct sync *s)
 			                     "the target is not tagged with its owner, so make sure that no other sync "
 			                     "writes to it");
 		if (code == 0 && takes_over && s->control[SYNC_TARGET].answer.status != 200) {
-			log_err("%s: the other sync would keep running; allow TagResource, or stop it and remove the "
-			        "tag " OWNER_TAG,
+			log_err("%s: cannot tag the target, so the other sync would keep running; allow TagResource, "
+			        "or stop that sync and remove the tag " OWNER_TAG,
 			        t->name[SYNC_TARGET]);
 			code = DDB_EXIT_FENCED;
 		}

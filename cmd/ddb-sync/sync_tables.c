@@ -28,8 +28,8 @@ static int blame(const struct sync *s, enum sync_side side, int code)
 	const struct data *d = &s->control[side];
 
 	if (code != 0 && d->client == NULL)
-		log_err("so the %s cannot be used; see its options, --%s-*", sync_side_names[side],
-		        side == SYNC_SOURCE ? "from" : "to");
+		log_err("the %s cannot be used because of the error above; check the --%s-* options",
+		        sync_side_names[side], side == SYNC_SOURCE ? "from" : "to");
 	else if (code != 0)
 		log_err("that error came from the %s: %s at %s, in %s", sync_side_names[side], d->table,
 		        client_endpoint(d->client), client_region(d->client));

@@ -91,8 +91,8 @@ int sync_target_watch(struct sync *s)
 	if (code == DDB_EXIT_UNAVAILABLE || code == DDB_EXIT_IO)
 		return code;
 	if (code != 0) {
-		log_warn("so other clients' writes to the target go unseen, and a cut-over will verify everything; fix "
-		         "the error above, and run --repair");
+		log_warn("sync cannot see other clients' writes to the target, so a cut-over will verify everything; "
+		         "fix the error above, and run --repair");
 		s->state.journal.incomplete = true;
 	}
 	return sync_files_save(&s->files, &s->state);
@@ -133,8 +133,8 @@ static int replace_streams(struct sync *s)
 		if (code == 0 && has_stream_to_replace(t))
 			code = await_no_stream(s, t);
 		if (code == 0 && t->own_stream && t->global[SYNC_TARGET])
-			log_warn("%s: a global table keeps its stream, which has the writes of sync; let its triggers "
-			         "begin at LATEST",
+			log_warn("%s: a global table keeps its stream, which contains sync's own writes; start its "
+			         "triggers at LATEST to skip them",
 			         t->name[SYNC_TARGET]);
 	}
 	if (code == 0)

@@ -111,7 +111,8 @@ static int next_phase(struct sync *s)
 		return sync_turns_begin_verify(s);
 	s->state.phase = SYNC_FOLLOW;
 	if (!s->o.once && !s->o.cut_over)
-		log_info("following; when it is ready, stop the writers and this command, and run it with --cut-over");
+		log_info("following the source's changes; when sync reports that it is ready, stop the writers and "
+		         "this command, and run it with --cut-over");
 	return sync_files_save(&s->files, &s->state);
 }
 
@@ -129,20 +130,20 @@ static int mend_gap(struct sync *s)
 	int code;
 
 	if (s->state.disabling && s->o.cut_over) {
-		log_warn("so the disabled streams cannot be read to their end, and a verify takes the place of that");
+		log_warn("the disabled streams cannot be read to their end, so sync compares all items instead");
 		s->streams_lost = true;
 		sync_note_change(s, NULL, SYNC_SOURCE); /* there may have been writes */
 		return 0;
 	}
 	if (!s->may_repair) {
-		log_err("so the target is missing changes; `ddb sync --state %s --repair%s` takes a new position in "
-		        "the stream, and makes the tables equal again",
+		log_err("the target is missing changes; `ddb sync --state %s --repair%s` takes a new position in the "
+		        "stream, and makes the tables equal again",
 		        s->o.state, lacks_stream(s) ? " --enable" : "");
 		sync_files_note_end(&s->files, DDB_EXIT_WINDOW);
 		return DDB_EXIT_WINDOW;
 	}
 	s->may_repair = false;
-	log_warn("so the sync continues from a new position in the stream");
+	log_warn("after this gap, the sync continues from a new position in the stream");
 	signals_close(&s->stop); /* nothing polls for signals meanwhile */
 	code = sync_check_mend(s);
 	if (code != 0)

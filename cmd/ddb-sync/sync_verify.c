@@ -15,7 +15,7 @@ static int keep_replaced(struct sync *s, struct sync_table *t, struct buf *lines
 
 	if (code == 0 && lines->n > 0 && !t->has_replaced) {
 		log_warn("%s: items of the target differ from the source; %s.%s" SYNC_REPLACED
-		         " has them as they were before the repair",
+		         " has the target's versions from before the repair",
 		         t->name[SYNC_TARGET], s->files.path, t->name[SYNC_TARGET]);
 		t->has_replaced = true;
 	}

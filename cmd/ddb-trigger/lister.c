@@ -85,7 +85,7 @@ static void use_listing(struct lister *l, char *next)
 	}
 	free(next);
 	if (ended && !l->said_ended)
-		log_warn("%s was deleted, or its stream disabled; all of the stream is finished%s", t->o->table,
+		log_warn("%s was deleted, or its stream disabled; all its records have been processed%s", t->o->table,
 		         waits ? "; waiting for a new one" : "");
 	l->said_ended |= ended;
 	if (ended && l->denied && !t->o->once) {

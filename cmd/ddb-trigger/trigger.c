@@ -307,7 +307,7 @@ static int resume(struct trigger *t, struct bytes text)
 	if (!expired && !shards_are_done(&t->shards) && is_stream_unknown(t))
 		return leave_unknown_stream(t);
 	log_info("resuming from the checkpoint %s%s", t->checkpoint,
-	         t->o->start == TRIGGER_TRIM_HORIZON ? "; TRIM_HORIZON applies only if you delete it" : "");
+	         t->o->start == TRIGGER_TRIM_HORIZON ? "; TRIM_HORIZON applies only if you delete that file" : "");
 	if (expired)
 		trigger_report_gap(t, "the checkpoint is older than the 24 hours for which a stream keeps its records");
 	return 0;
@@ -381,7 +381,8 @@ bool trigger_save(struct trigger *t)
 		checkpoint_write(&text, &t->shards, clock_wall_us() / 1000);
 		pthread_mutex_unlock(&t->mutex);
 		if (text.over)
-			log_err("%s: the stream has too many shards", t->checkpoint);
+			log_err("%s: cannot save the checkpoint, because the stream has too many shards",
+			        t->checkpoint);
 		ok = !text.over && privilege_replace(t->checkpoint, buf_view(&text), FILE_DURABLE) == 0;
 		if (ok)
 			t->saved_changes = changes;

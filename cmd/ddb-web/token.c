@@ -45,7 +45,8 @@ int token_choose(const char *path, char out[TOKEN_BYTES_MAX + 1])
 	struct bytes token = text_trim_space(buf_view(&text));
 
 	if (code == 0 && (token.n < TOKEN_BYTES_MIN || !text_is_word(token, "-_", TOKEN_BYTES_MAX))) {
-		log_err("--token-file: a token has %d to %d letters, digits, - and _; delete the file to get a new one",
+		log_err("--token-file: invalid token: a token has %d to %d letters, digits, - and _; delete the file "
+		        "to get a new one",
 		        TOKEN_BYTES_MIN, TOKEN_BYTES_MAX);
 		code = DDB_EXIT_USAGE;
 	}

@@ -53,7 +53,8 @@ static const struct kind *only_kind(const struct opt_usage *usage, const struct 
 		opt_fail(usage,
 		         "no fault given; choose one, such as --throttle 0.2, --error 1 --count 2, or --delay 500ms");
 	if (found->share != NULL && j->share != NULL)
-		opt_fail(usage, "--share is for --delay and --stale; --%s has its share already", found->name);
+		opt_fail(usage, "--share is for --delay and --stale; --%s takes the share as its own value",
+		         found->name);
 	if (j->table.n > 1 || j->index.n > 1 || j->op.n > 1)
 		opt_fail(usage, "a fault has one --table, one --index and one --op; add a fault for each");
 	return found;
@@ -200,7 +201,7 @@ static int run(struct job *j, const struct opt_usage *usage, const char *verb, c
 	int code;
 
 	if (operand != NULL && (!opt_u64(operand, &id) || id == 0))
-		opt_fail(usage, "\"%s\": the only operand is the number of a fault, after clear", operand);
+		opt_fail(usage, "\"%s\": expected the number of a fault, as in `ddb fault clear 1`", operand);
 	code = data_open(&j->d, NULL);
 	if (code == 0)
 		code = adds ? add(j, k, share, ms) : clears ? clear(j, id) : list(j);

@@ -116,8 +116,9 @@ static int check_definitions(const struct seed *s)
 {
 	for (const struct seed_table *t = s->table; t < s->table + s->n; t++) {
 		if (t->wanted && t->required && t->schema.n == 0) {
-			log_err("%s: --drop would drop the table %s, and no file of the seed describes it", t->path,
-			        t->name);
+			log_err("%s: --drop would drop the table %s, and no seed data file describes how to create it "
+			        "again",
+			        t->path, t->name);
 			return DDB_EXIT_USAGE;
 		}
 	}
@@ -172,7 +173,7 @@ int reset_run(int argc, char **argv)
 	home_seed_check_opts(&usage, r.seed, &r.seed_opts);
 	if (r.no_seed && r.seed != NULL)
 		opt_fail(&usage,
-		         "--no-seed cannot be combined with --seed, which takes the place of the cluster's seed");
+		         "--no-seed cannot be combined with --seed, which already replaces the cluster's seed data");
 	r.names = argv + first;
 	r.n = (size_t)(argc - first);
 	for (size_t i = 0; i < r.n; i++)

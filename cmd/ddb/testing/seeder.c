@@ -201,7 +201,8 @@ static int answer_router(struct seeder *job, int router)
 	if (code != 0) {
 		buf_fmt(&answer, "%s; the cluster's log has the details",
 		        job->why[0] != '\0' ? job->why : exit_meaning(code));
-		log_err("--seed: the tables of %.*s are not seeded", (int)q.ns.n - 1, (const char *)q.ns.p);
+		log_err("--seed: cannot load the seed data for the access key %.*s", (int)q.ns.n - 1,
+		        (const char *)q.ns.p);
 	}
 	file_write_all(router, buf_view(&answer));
 	buf_fini(&answer);

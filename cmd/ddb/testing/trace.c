@@ -78,7 +78,7 @@ static void check_operation(const char *wanted, struct bytes known)
 	while (known.n > 0)
 		if (text_eq_any_case(text_take_until(&known, ' '), bytes_str(wanted)))
 			return;
-	log_warn("--op %s: there is no such operation; ddb-differences(7) lists them", wanted);
+	log_warn("--op %s: there is no such operation; ddb-differences(7) lists the operations", wanted);
 }
 
 /* --- one round */
@@ -193,7 +193,7 @@ static int follow(struct trace *t, const char *home, struct signals *stop)
 			heard_ms = clock_ms();
 		code = clock_ms() - heard_ms < AWAY_MS ? print_fresh(t) : home_say_away(home);
 		if (t->printed == 0 && heard_ms >= quiet_ms) {
-			log_info("no such request so far; those from before this command cannot be shown");
+			log_info("no matching request so far; requests from before this command cannot be shown");
 			quiet_ms = UINT64_MAX;
 		}
 	}

@@ -117,7 +117,8 @@ static int wait_for_backup(struct data *d, const char *arn, uint64_t limit_ms)
 		}
 		stalled = backup_watch(&watch, d->table, details, BYTES_NONE) >= STALLED_MS && limit_ms == WAIT_FOREVER;
 	} while (!stalled && wait_more(&w));
-	log_err("%s: still CREATING%s", arn, stalled ? ", and without progress for a minute; see `ddb status`" : "");
+	log_err("%s: the backup is still CREATING%s", arn,
+	        stalled ? ", and without progress for a minute; see `ddb status`" : "");
 	return DDB_EXIT_INCOMPLETE;
 }
 
@@ -236,7 +237,8 @@ int backup_newest(struct data *d, char **arn)
 	int code = list_all(d, "ALL", keep_newest, &n);
 
 	if (code == 0 && is_newer(n.other, n.arn))
-		log_warn("table %s: its newest backup is not AVAILABLE; ddb backup --list shows it", d->table);
+		log_warn("table %s: its newest backup is not AVAILABLE, and is skipped; see `ddb backup --list`",
+		         d->table);
 	if (code == 0 && is_newer(n.foreign, n.arn))
 		log_warn(
 			"table %s: its newest backup is from another timeline, and can be restored only by its ARN: %s",

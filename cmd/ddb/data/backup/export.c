@@ -74,7 +74,7 @@ static int start_export(struct data *d, const struct export *e)
 	free(arn);
 	code = data_call(d, "ExportTableToPointInTime");
 	if (code != 0 && strcmp(d->answer.type, "PointInTimeRecoveryUnavailableException") == 0)
-		log_err("an export needs `ddb recovery %s on` first; `ddb dump %s FILE` writes a local file without it",
+		log_err("an export needs `ddb recovery %s on` first; or use `ddb dump %s FILE` to write a local file",
 		        e->table, e->table);
 	if (code != 0 && strcmp(d->answer.type, "InvalidExportTimeException") == 0)
 		log_err("`ddb recovery %s` shows the times that can be exported", e->table);
@@ -96,8 +96,8 @@ static void log_local_bucket(const struct data *d, const char *bucket, const cha
 	if (path != NULL)
 		log_info("the bucket is the directory %s", real != NULL ? real : path);
 	if (path != NULL && real == NULL && cluster_load(home, &c) == 0 && here_lacks_some(home, &c))
-		log_warn("only this host has that directory; for the other hosts, move it into the folder `buckets` of "
-		         "the archive's directory");
+		log_warn("only this host has the bucket's directory; to share it with the other hosts, move it into "
+		         "the folder `buckets` of the archive's directory");
 	cluster_fini(&c);
 	free(real);
 	free(path);

@@ -126,8 +126,8 @@ static int start_import(struct data *d, struct import *m)
 	json_write_object_end(&d->w);
 	code = data_call(d, "ImportTable");
 	if (code != 0 && strcmp(d->answer.type, "ResourceInUseException") == 0)
-		log_err("an import makes a new table; `ddb load %s FILE` writes a local file into one that exists, and "
-		        "`ddb bulk` the files of a bucket",
+		log_err("an import creates a new table; to fill an existing table, use `ddb load %s FILE` for a local "
+		        "file, or `ddb bulk` for the files in a bucket",
 		        m->table);
 	return code;
 }

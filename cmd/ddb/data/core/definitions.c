@@ -260,8 +260,8 @@ static int find_migrations(struct definitions *s)
 	if (found)
 		return dir_json(s->name, true, &s->schemas);
 	if (code == 0)
-		log_err("%s: no dumps; they end in .jsonl or .jsonl.gz, those of dynamodump have a schema.json, and an "
-		        "export is a directory AWSDynamoDB/ID",
+		log_err("%s: no dumps found in this directory; expected *.jsonl or *.jsonl.gz files, dynamodump's "
+		        "schema.json, or an export's directory AWSDynamoDB/ID",
 		        s->name);
 	return DDB_EXIT_USAGE;
 }
@@ -284,7 +284,7 @@ int definitions_directory(struct definitions *s, const char *path)
 			code = read_input(s, &in, dir_is_dump(schemas->v[i]));
 		reader_close(&in);
 		if (code == 0 && s->template.n != i + 1) {
-			log_err("%s: it does not describe exactly one table", schemas->v[i]);
+			log_err("%s: this file must describe exactly one table", schemas->v[i]);
 			code = DDB_EXIT_USAGE;
 		}
 		if (code == 0 && !migrations)

@@ -11,7 +11,7 @@
 #include "data/table.h"
 
 #define LISTED_BYTES_MAX 1000 /* of the names of tables in a message */
-#define SEED_LEFT_OUT "a seed is left out"
+#define SEED_LEFT_OUT "seed data is left out"
 
 static const char *label(const struct template_table *t)
 {
@@ -58,9 +58,9 @@ static void log_not_found(const struct definitions *s, const char *wanted)
 			        both ? table->name : "", both ? ")" : "");
 	}
 	if (wanted == NULL || names.n == 0)
-		log_err("%s: no schema: it has no table%s", s->name, t->n > 0 ? " with a name" : "");
+		log_err("%s: no schema found: it defines no table%s", s->name, t->n > 0 ? " with a name" : "");
 	else
-		log_err("%s: no table %s; it has %.*s%s.  --like NAME takes one of them, --all takes all", s->name,
+		log_err("%s: no table %s; it has %.*s%s.  Choose one with --like NAME, or all with --all", s->name,
 		        wanted, BYTES_ARG(names), names.over ? ", ..." : "");
 	buf_fini(&names);
 }
@@ -188,8 +188,8 @@ static void find_seeds(const struct definitions *s, const struct template_table 
 			dir_files_add(files, path);
 			continue;
 		}
-		log_warn("%s: the seed %s of %.255s is left out: %s; put the file there, or correct its path", s->name,
-		         path, label(table) != NULL ? label(table) : "a table",
+		log_warn("%s: the seed data %s of %.255s is left out: %s; create the file, or correct its path",
+		         s->name, path, label(table) != NULL ? label(table) : "a table",
 		         readable ? "Not a regular file" : strerror(errno));
 		free(path);
 	}
@@ -263,8 +263,8 @@ static size_t choose_all(struct definitions *s)
 	bool required = has_required(t);
 
 	if (problems > 0)
-		log_err("%s: the parts that cannot be read may define tables; you can create the other tables one by "
-		        "one, by name",
+		log_err("%s: parts of this file cannot be read, and may define tables; you can create the other tables "
+		        "one by one, by name",
 		        s->name);
 	for (size_t i = 0; i < t->n; i++) {
 		const struct template_table *table = &t->v[i];
@@ -324,6 +324,6 @@ bool definitions_skip(const char *table, int code)
 {
 	if (code != DDB_EXIT_NEGATIVE && code != DDB_EXIT_USAGE)
 		return false;
-	log_warn("%s: this table is left out; the others do not depend on it", table);
+	log_warn("%s: this table is left out because of the error above; continuing with the others", table);
 	return true;
 }

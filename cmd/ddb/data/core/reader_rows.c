@@ -73,16 +73,15 @@ static int no_header(struct reader *in, const struct schema *schema, const char 
 	if (reader_end(in) == READER_FAILED)
 		return DDB_EXIT_IO;
 	if (bytes_contains(text, BYTES_LIT("\003{\""))) {
-		log_err("%s: %s: the older form of EMR and Data Pipeline, with control characters around names, is not "
-		        "read; export the table as DynamoDB JSON",
+		log_err("%s: %s: the older form of EMR and Data Pipeline exports, with control characters around "
+		        "names, is not supported; export the table as DynamoDB JSON",
 		        table, in->name);
 		return DDB_EXIT_USAGE;
 	}
 	schema_key_text(&schema->key, &key);
 	in->needs_option = guess != NULL;
-	log_err("%s: %s: line %" PRIu64
-	        ": neither JSON nor a row that names the key of %s, %.*s; the first row of CSV and TSV names "
-	        "the columns%s%s",
+	log_err("%s: %s: line %" PRIu64 ": neither JSON nor a header row with the primary key of %s, %.*s; the first "
+	                                "row of CSV and TSV must name the columns%s%s",
 	        table, in->name, in->window.line, table, BYTES_ARG(key),
 	        guess != NULL ? "; the text is not UTF-8, --encoding may help: " : "", guess != NULL ? guess : "");
 	buf_fini(&key);

@@ -65,10 +65,10 @@ static int advise(const struct dump *o, int code)
 		return code;
 	if (o->table == NULL || !o->d.eventual)
 		log_info("note: if the cluster has lost its quorum, `ddb dump --eventual TABLE` reads one table from "
-		         "the nodes that are left; do not restart them before that");
+		         "the nodes that are left; do not restart them until you have the dump");
 	else
-		log_info("note: without a quorum a restarted host has no routing map, and a partition may have no "
-		         "replica left; see LOST NODES in ddb-up(1)");
+		log_info("note: without a quorum, even --eventual fails if this host was restarted, or if a partition "
+		         "has no replica left; see LOST NODES in ddb-up(1)");
 	return code;
 }
 

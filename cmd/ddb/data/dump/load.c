@@ -55,7 +55,8 @@ static int load_source(struct loader *given, struct loader *l, const char *direc
 	if (code == 0)
 		code = definitions_choose(&s, l->d.table);
 	if (code == 0 && s.v[0].files->n > 1 && (l->rejects != NULL || l->from > 0)) {
-		log_err("%s: --rejects and --from are for a single file, and this one names several seeds", s.name);
+		log_err("%s: --rejects and --from are for a single file, but this template names several data files",
+		        s.name);
 		code = DDB_EXIT_USAGE;
 	}
 	for (size_t k = 0; code == 0 && k < s.n; k++) {
@@ -100,7 +101,8 @@ int load_path(struct loader *given, const char *table, const char *path)
 	if (code == 0 && (directory || describes_tables(&l))) {
 		code = load_source(given, &l, directory ? path : NULL);
 	} else if (code == 0 && definitions_is_wanted(&l.source)) {
-		log_err("%s: --like, --parameter and --stage need a template, a model or a directory", l.in.name);
+		log_err("%s: --like, --parameter and --stage apply only to a template, a model or a directory",
+		        l.in.name);
 		code = DDB_EXIT_USAGE;
 	} else if (code == 0) {
 		code = loader_run(&l);

@@ -292,7 +292,8 @@ static int prepare_table(struct loader *l)
 		log_err("%s: no such table here; create it first, or load a dump, which includes the table's schema",
 		        l->d.table);
 		if (dir_is_file(l->d.table) || dir_is_directory(l->d.table))
-			log_err("a file has that name; to load the tables in it, run: ddb load --all %s", l->d.table);
+			log_err("a file has the same name as this table; to load its tables, run: ddb load --all %s",
+			        l->d.table);
 		isolation_explain(l->d.client, "was used", l->d.table);
 		return DDB_EXIT_NEGATIVE;
 	}
@@ -352,8 +353,8 @@ static int finish(struct loader *l, int code)
 		log_warn("%s: %" PRIu64 " items of %s overwrote other items from that input with the same keys", table,
 		         l->replaced, l->in.name);
 	if (l->misfits && l->made)
-		log_info("%s: items that are older than an index may not fit its key, and the API rejects such items; "
-		         "run `ddb index %s drop NAME`, load again, and then add the index",
+		log_info("%s: items written before an index was added may have invalid values for its key, and are "
+		         "rejected; run `ddb index %s drop NAME`, load again, and then add the index",
 		         table, table);
 	if (l->refused > 0 || l->progress.line.on)
 		log_info("%s: %" PRIu64 " items written, %" PRIu64 " lines rejected", table, l->written, l->refused);

@@ -90,7 +90,7 @@ static int add_file(const char *directory, struct bytes line, struct dir_files *
 	if (slash != NULL)
 		dir_files_add(files, mem_fmt("%s/" DATA "%s", directory, slash));
 	if (slash == NULL)
-		log_err("%s/" FILES ": a line that names no data file", directory);
+		log_err("%s/" FILES ": invalid manifest: a line names no data file", directory);
 	else if (!dir_is_file(files->v[files->n - 1]))
 		log_err("%s: the export is incomplete: it has no " DATA "%s", directory, slash);
 	else

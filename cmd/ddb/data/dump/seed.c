@@ -53,7 +53,7 @@ static size_t find_table(struct seed *s, const char *name, const char *path)
 static struct seed_part *add_part(struct seed *s, const char *path)
 {
 	if (s->parts == SEED_FILES_MAX) {
-		log_err("%s: a seed may have at most %d files", path, SEED_FILES_MAX);
+		log_err("%s: seed data may have at most %d files", path, SEED_FILES_MAX);
 		return NULL;
 	}
 	MEM_PUSH(s->part, s->parts, (struct seed_part){ .path = mem_str(path) });
@@ -65,8 +65,8 @@ static void blame_file(struct seed *s, const char *path, bool advised)
 {
 	s->bad_file = mem_str(path);
 	if (advised)
-		log_err("a seed cannot take that option: change the file, or give the option to `ddb load` once, and "
-		        "make the seed with `ddb dump --all DIRECTORY`");
+		log_err("the option suggested above is not available for seed data: change the file, or run `ddb load` "
+		        "with the option once, and save the result with `ddb dump --all DIRECTORY`");
 }
 
 static int ask_for(struct seed *s, const char *table, bool *exists)
@@ -161,7 +161,7 @@ static void warn_of_replicas(const struct seed *s, const struct definitions_tabl
 {
 	for (size_t i = 0; i < t->replicas_n; i++)
 		if (strcmp(t->replicas[i].region, client_region(s->d.client)) != 0)
-			log_warn("%s: the replica in %s is left out of a seed; `ddb replica %s add %s` adds it",
+			log_warn("%s: the replica in %s is left out of seed data; `ddb replica %s add %s` adds it",
 			         t->name, t->replicas[i].region, t->name, t->replicas[i].region);
 }
 
@@ -354,7 +354,7 @@ static int place_named_items(struct seed *s, struct seed_part *p)
 	int code = look_for(s, p->fallback, &known);
 
 	if (code == 0 && known && !is_loaded_by_template(s, p->path, p->fallback)) {
-		log_info("%s: its items go to %s, because it is named like that table", p->path, p->fallback);
+		log_info("%s: its items go to %s, because the file is named like that table", p->path, p->fallback);
 		p->table = find_table(s, p->fallback, p->path);
 	}
 	return code;
@@ -394,7 +394,7 @@ static int add_input(struct seed *s, const char *path, struct reader *in, const 
 	if (content == CONTENT_ITEMS || (named != NULL && content == CONTENT_BATCH))
 		return add_items(s, path, own, named != NULL);
 	if (named != NULL && (!named->beside_tables || find_file(path, s->alone, s->alone_n) == NULL)) {
-		log_info("%s: only the parts of it that another file of the seed refers to are read", path);
+		log_info("%s: this file is read only where another file of the seed data refers to it", path);
 		return 0;
 	}
 	code = add_source(s, path, in, own, named != NULL);
@@ -422,7 +422,7 @@ static int add_seed_file(struct seed *s, const char *path, const char *table)
 
 static int refuse_special(const char *path)
 {
-	log_err("%s: not a regular file; a seed may contain only files, and one directory of files per table", path);
+	log_err("%s: not a regular file; seed data may contain only files, and one directory per table", path);
 	return DDB_EXIT_USAGE;
 }
 
@@ -512,7 +512,7 @@ int seed_open(struct seed *s, const char *path, const struct home_seed_opts *opt
 		return code;
 	code = add_all(s, path);
 	if (code == 0 && s->n == 0) { /* a container's runtime makes an empty directory for a mistyped mount */
-		log_err("%s: this seed has no files; see ddb-reset(1) for the kinds of files that it accepts", path);
+		log_err("%s: no files with seed data found; ddb-reset(1) lists the accepted kinds of files", path);
 		code = DDB_EXIT_USAGE;
 	}
 	return code == 0 ? check_use(s, path) : code;
@@ -581,7 +581,7 @@ static bool is_to_load(const struct seed_table *t)
 static int forgive_lines(const char *path, int code)
 {
 	if (code == DDB_EXIT_LINES)
-		log_warn("%s: the seed continues without the rejected items; correct them, and run `ddb reset --seed`",
+		log_warn("%s: seeding continues without the rejected items; correct them, and run `ddb reset --seed`",
 		         path);
 	return code == DDB_EXIT_LINES ? 0 : code;
 }

@@ -192,7 +192,7 @@ static int delete_item(struct get *g, bool want)
 		return code;
 	if (!g->d.answer.repeated)
 		return DDB_EXIT_NEGATIVE;
-	log_err("%s: the item is gone, but an attempt whose response was lost may have deleted it", g->d.table);
+	log_err("%s: the item is gone; an earlier attempt, whose response was lost, may have deleted it", g->d.table);
 	return DDB_EXIT_UNAVAILABLE;
 }
 

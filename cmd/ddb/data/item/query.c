@@ -68,7 +68,7 @@ static int put_sort(struct reading *r, struct data *d, char **operands, size_t n
 	int code = 0;
 
 	if (n > 0 && i == r->key.n) {
-		log_err("%s has no sort key", r->index != NULL ? r->index : d->table);
+		log_err("%s has no sort key, so give only the partition key", r->index != NULL ? r->index : d->table);
 		return DDB_EXIT_USAGE;
 	}
 	for (; code == 0 && n > 0; i++, operands += took, n -= took) {
@@ -76,8 +76,8 @@ static int put_sort(struct reading *r, struct data *d, char **operands, size_t n
 
 		took = range_takes(operands, n);
 		if (!range_read(&range, operands, took) || i == r->key.n || (took < n && strcmp(range.op, "=") != 0)) {
-			log_err("the sort key's condition is one of: X, '> X' (and = < <= >=), begins_with X, between "
-			        "A B%s",
+			log_err("invalid condition on the sort key; use one of: X, '> X' (and = < <= >=), begins_with "
+			        "X, between A B%s",
 			        r->key.n - r->key.hash_n > 1
 			                ? "; of several sort key attributes, all but the last must be given as X"
 			                : "");

@@ -18,7 +18,7 @@ static bool put_sets(struct words *words, const struct opt_list *sets, bool type
 		}
 		if (review_looks_like_expression(bytes_str(sets->v[i])))
 			log_warn("--set %s stores the text after = as a string; for an expression, give the operand "
-			         "\"SET %s\"; for that string, put it in JSON's double quotes",
+			         "\"SET %s\"; if you mean the string, put it in JSON's double quotes",
 			         sets->v[i], sets->v[i]);
 	}
 	return true;

@@ -78,8 +78,8 @@ static int fail(struct change_feed *s, const struct shard *x)
 		        "current items, and --from now (with a new --state file, if any) for future changes",
 		        s->d->table);
 	else
-		log_err("%s: the stream no longer has the changes to resume from; start again with a new copy of the "
-		        "table",
+		log_err("%s: the stream no longer has the changes to resume from; use `ddb scan` for the current "
+		        "items, and --from now (with a new --state file, if any) for future changes",
 		        s->d->table);
 	return DDB_EXIT_WINDOW;
 }

@@ -180,8 +180,8 @@ int links_lose(struct links *l, const char *region)
 	enum result r;
 
 	if (l->rpc == NULL) {
-		log_err("--lost needs the home of a region that stays: run it on one of that region's hosts, with "
-		        "--home");
+		log_err("--lost needs the home of a remaining region: run this command on one of that region's hosts, "
+		        "with --home");
 		return DDB_EXIT_USAGE;
 	}
 	l->list = BYTES_NONE;

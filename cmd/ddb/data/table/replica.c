@@ -229,14 +229,13 @@ static void explain_existing(struct data *d, const char *region)
 	    data_describe(d) != 0)
 		return;
 	if (find_replica(&d->schema, region, &replica))
-		log_info("%s: region %s is a member already; if it has lost the table, run `ddb replica %s remove %s "
-		         "--lost`, and add it again",
+		log_info("%s: region %s already has a replica; if that region has lost the table, run `ddb replica %s "
+		         "remove %s --lost`, and add it again",
 		         d->table, region, d->table, region);
 	else
-		log_info(
-			"%s: region %s has a table of that name; save its items if you need them, run `ddb --region %s "
-			"drop %s`, and add the replica again",
-			d->table, region, region, d->table);
+		log_info("%s: region %s has a table with the same name; save its items if you need them, run `ddb "
+		         "--region %s drop %s`, and add the replica again",
+		         d->table, region, region, d->table);
 }
 
 /* Does the answer of UpdateTable have the replica? */
