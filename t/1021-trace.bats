@@ -149,7 +149,7 @@ requests() {
 @test "trace: it says why it may print nothing" {
 	cluster_start --replicas 1
 	begin --op Putitm --op transactgetitems
-	assert_equal "$(grep -o -e '--op .* operation' "$TEMP/trace.log")" '--op Putitm: there is no such operation'
+	assert_equal "$(grep -o -e '--op .* such operation' "$TEMP/trace.log")" '--op Putitm: there is no such operation'
 	wait_for grep -q 'no matching request so far' "$TEMP/trace.log"
 	end
 	ddb down

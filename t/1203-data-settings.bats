@@ -208,7 +208,7 @@ setup() {
 		echo "{\"Item\":{\"id\":{\"S\":\"$id\"}}}" | gzip >"e/data/$id.json.gz"
 	done
 	run -2 ddb load "$T" e
-	assert_output --partial 'it has no manifest-summary.json'
+	assert_output --partial 'cannot find manifest-summary.json'
 	printf '{"dataFileS3Key":"p/AWSDynamoDB/1/data/%s.json.gz"}\n' a empty b >e/manifest-files.json
 	for wrong in 'outputFormat":"ION' 'exportType":"INCREMENTAL_EXPORT'; do
 		echo "{\"$wrong\"}" >e/manifest-summary.json
@@ -217,7 +217,7 @@ setup() {
 	done
 	echo '{"outputFormat":"DYNAMODB_JSON"}' >e/manifest-summary.json
 	run -2 ddb load "$T" e/data/
-	assert_output 'ddb: e: the export is incomplete: cannot find data/empty.json.gz'
+	assert_output 'ddb: e: the export is incomplete: it has no data/empty.json.gz'
 	assert_equal "$(ddb scan "$T" --count)" 0
 	gzip </dev/null >e/data/empty.json.gz
 	run -2 ddb load --all e

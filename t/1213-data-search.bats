@@ -80,7 +80,7 @@ fill() {
 	run -2 ddb search "$T" 1,0,0 -i shop
 	assert_output --partial 'has no vector index shop; its vector indexes are: "all", "shops"'
 	run -2 ddb search "$T" 1,0,0 -i shops
-	assert_output --partial 'one value of shop: give it with --hash'
+	assert_output --partial 'a value of shop: give it with --hash'
 	run -2 ddb search "$T" 1,0,0 -i all --hash 1
 	assert_output --partial 'the index has no HASH attribute'
 	for filter in "kind = 'y' or kind = 'x'" "(kind <> 'z')" "(kind = 'y') or (kind = 'x')"; do

@@ -49,7 +49,7 @@ load bash/sync_within
 		--state . tab|needs a regular file
 		--state s --back --cut-over|give only one of
 		--state s --disable-stream|needs --cut-over
-		--verify --repair tab|changes nothing
+		--verify --repair tab|--repair cannot be combined with
 		--check|name the source, the target and the tables
 		--check tab|name the source, with
 		--check tab --from-home $DDB_HOME|name the target, with

@@ -104,7 +104,7 @@ new_stream() {
 	refute_output --regexp 'left out|tags were not set'
 	assert_equal "$(ddb tag Plain --stream) $(ddb tag Global --stream) $(ddb tag Plain)" 'a=1 b=2 '
 	run -0 ddb create unresolved t.yaml --like Plain
-	assert_output --partial "the stream's tags were not set"
+	assert_output --partial 'the tags of the stream are left out'
 	run -0 ddb create refused t.yaml --like Plain --parameter Key=aws:a
 	assert_output --partial "the stream's tags were not set"
 }

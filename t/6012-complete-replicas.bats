@@ -95,7 +95,7 @@ lose_records() { # [COMMAND...], which runs before
 
 @test "complete replicas: --force is only for a drain" {
 	run -2 ddb node remove a --force
-	assert_output --partial '--force applies only to drain'
+	assert_output --partial '--force is for drain'
 	run -2 ddb node drain a --force --cancel
 	assert_output --partial 'without --cancel'
 }

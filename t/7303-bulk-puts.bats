@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Bulk puts: StartBulkPutItems and ddb bulk, with buckets in directories and on a real S3 server (t/tools/s3-server).
 load bash/helpers
+load bash/examples
 load bash/s3
 
 teardown() {

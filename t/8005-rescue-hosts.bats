@@ -451,7 +451,7 @@ has_gone_on_with_a_warning() {
 	ddb down
 	rm -r "$TEMP/a/node-a/wal"
 	run -1 at a rescue --yes --accept-loss
-	assert_output --partial 'node b answers'
+	assert_output --partial 'node b is still reachable'
 	at b down
 	at c down
 	run -3 --separate-stderr at a rescue --yes
