@@ -245,7 +245,7 @@ static void tell_plan(const struct sync *s, const struct sync_table *t)
 		log_info("%s: the stream has no new images, so each change costs a read at the source", name);
 	if (reads > 0 && (s->o.read_units == 0 || s->o.read_units >= reads))
 		log_warn("%s: the source has %" PRIu64 " read units, which the copy may use up, so that your "
-		                                       "application is throttled; --read-units sets a limit",
+		         "application is throttled; --read-units sets a limit",
 		         name, reads);
 	if (writes > 0 && !exists(t, SYNC_TARGET))
 		log_info("%s: the target will be on demand until the cut-over gives it the source's capacity",

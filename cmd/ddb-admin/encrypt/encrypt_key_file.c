@@ -127,7 +127,7 @@ static int check_has_current(const char *path, const char *home)
 
 	if (!ok)
 		log_err("%s is encrypted with the key " KEYRING_ID ", which its key file %s does not contain; no key "
-		                                                   "was made; restore the file from your copy first",
+		        "was made; restore the file from your copy first",
 		        home, current, path);
 	encrypt_source_fini(&s);
 	buf_fini(&unused);

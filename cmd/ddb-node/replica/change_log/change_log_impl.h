@@ -180,7 +180,10 @@ void change_log_record_write(struct change_log_rows *out, const struct change_lo
 size_t change_log_record_prefetch(struct node *n, struct group *g, uint64_t slot, const struct entry *e);
 
 /* --- change_log.c */
-/* Does the format level allow links, and gaps after the first record?  See DESIGN, Below format level 11. */
+/*
+ * Does the format level allow links, and gaps after the first record?
+ * See cmd/ddb-node/replica/change_log/DESIGN, Below format level 11.
+ */
 bool change_log_keeps_gaps(const struct node *n);
 /* Below that level a gap costs the segments before it.  Give up the first `count`, which may be all. */
 void change_log_cut(struct node *n, struct group *g, size_t count);

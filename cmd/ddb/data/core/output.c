@@ -153,7 +153,7 @@ static int check_complete(const struct output *o)
 	if (r->left_out_n == 0)
 		return 0;
 	log_warn("%" PRIu64 " values have no column and were not printed, because %s: %.*s; name the columns %s, or "
-	                    "use --csv=typed",
+	         "use --csv=typed",
 	         r->left_out_n,
 	         r->n == ROWS_COLUMNS_MAX ? "the items have too many attributes"
 	                                  : "their attributes came after the first page",

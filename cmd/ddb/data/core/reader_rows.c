@@ -81,7 +81,7 @@ static int no_header(struct reader *in, const struct schema *schema, const char 
 	schema_key_text(&schema->key, &key);
 	in->needs_option = guess != NULL;
 	log_err("%s: %s: line %" PRIu64 ": neither JSON nor a header row with the primary key of %s, %.*s; the first "
-	                                "row of CSV and TSV must name the columns%s%s",
+	        "row of CSV and TSV must name the columns%s%s",
 	        table, in->name, in->window.line, table, BYTES_ARG(key),
 	        guess != NULL ? "; the text is not UTF-8, --encoding may help: " : "", guess != NULL ? guess : "");
 	buf_fini(&key);
