@@ -63,6 +63,44 @@ is_available_at() { # HOST
 	assert_equal "$(at a scan copy --consistent)" '{"id":"1"}'
 }
 
+# A process that makes a backup is blocked on a lock.
+backup_waits_at() { # HOST
+	local pids
+	pids=$(pgrep -d '|' -f "ddb-archive backup --home $TEMP/$1 ") || return 1
+	grep -E -- "-> FLOCK +ADVISORY +WRITE +($pids) " /proc/locks
+}
+
+# Both hosts run the final backup, as they do when an agent starts while it is pending.
+@test "hosts: a final backup stays when a slower host finds its table gone" {
+	local on_a on_b id host
+	temp_dir
+	choose_net
+	enrol a init >"$TEMP/token"
+	enrol b join --token-file "$TEMP/token"
+	at a config set archive "dir:$TEMP/repo"
+	at a create tab --key id
+	wait_for at a recovery tab on
+	at a put tab '{"id":"1"}'
+	wait_for at b recovery tab on
+	exec {on_a}>"$TEMP/a/run/push-tab.lock" {on_b}>"$TEMP/b/run/push-tab.lock"
+	flock "$on_a"
+	flock "$on_b"
+	at a call DeleteTable '{"TableName":"tab"}'
+	wait_for compgen -G "$TEMP/?/run/backup-*.lock"
+	id=$(at a backup --list --system --json | jq -r '.BackupArn | sub(".*/"; "")')
+	for host in a b; do # this exits with 6 where the agent runs the backup already
+		ddb-archive backup --home "$TEMP/$host" --record "$id" 3>&- {on_a}>&- {on_b}>&- &
+		wait_for backup_waits_at $host
+	done
+	exec {on_a}>&-
+	wait_for refute at a desc tab
+	exec {on_b}>&-
+	wait_for test ! -e "$TEMP/b/run/backup-$id.lock"
+	assert_equal "$(at a backup --list --system --json | jq -r .BackupStatus)" AVAILABLE
+	at b restore tab --as copy
+	assert_equal "$(at a scan copy --consistent)" '{"id":"1"}'
+}
+
 @test "hosts: a restore stays with its host, and one that has hung writes nothing after another host has finished it" {
 	local restore agent
 	temp_dir

@@ -180,14 +180,21 @@ static void end_job(struct archive *a, const char *id, const char *failure)
 /*
  * The alarm comes first, because it needs no repository.  The mark keeps the backup from staying CREATING.  A final
  * backup is attempted again and again, so its failed records are deleted instead.
+ *
+ * Two hosts may run the same backup, because an agent that starts resumes all pending ones.  When the faster host has
+ * finished it, a dropped table goes away, and the slower host fails for that very reason.  The backup must then stay.
  */
-static int fail_backup(struct archive *a, const struct job_state *r, const char *id, const char *reason)
+static int fail_backup(struct archive *a, struct job_state *r, const char *id, const char *reason)
 {
 	char *why = mem_str(reason);
 	int code;
 
 	end_job(a, id, why);
-	code = is_final_backup(r) && backup_delete(a, id) == 0 ? 0 : backup_mark_lost(a, a->id, id, why);
+	code = backup_fail(a, id, why, is_final_backup(r), &r->is_done);
+	if (code != 0 && is_final_backup(r))
+		code = backup_fail(a, id, why, false, &r->is_done);
+	if (r->is_done)
+		end_job(a, id, NULL);
 	free(why);
 	return code;
 }
@@ -202,9 +209,11 @@ static int run_backup(struct archive *a, const char *id, struct job_state *r, bo
 	}
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)
 		fail_backup(a, r, id, archive_why(a, code));
-	if (code == 0 && time_only)
+	if (code != 0)
+		return r->is_done ? 0 : code;
+	if (time_only)
 		code = backup_unmark_lost(a, id);
-	else if (code == 0)
+	else
 		end_job(a, id, NULL);
 	return code;
 }

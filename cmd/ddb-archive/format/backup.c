@@ -172,6 +172,31 @@ int backup_delete(struct archive *a, const char *id)
 	return folder_commit(a, delete_rows, (void *)id);
 }
 
+struct failed_attempt {
+	const char *id, *why;
+	bool discard, is_made;
+};
+
+static int put_failed_attempt(struct archive *a, void *arg)
+{
+	struct failed_attempt *f = arg;
+	int code = rows_get(a, NULL, BACKUP_KIND "/%s/" RECORDS_DONE, f->id);
+
+	f->is_made = code == 0;
+	if (code != DDB_EXIT_NEGATIVE)
+		return code;
+	return f->discard ? backup_delete(a, f->id) : backup_mark_lost(a, a->id, f->id, f->why);
+}
+
+int backup_fail(struct archive *a, const char *id, const char *why, bool discard, bool *is_made)
+{
+	struct failed_attempt f = { id, why, discard, false };
+	int code = folder_commit(a, put_failed_attempt, &f);
+
+	*is_made = code == 0 && f.is_made;
+	return code;
+}
+
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
 struct bytes backup_why_lost(struct bytes backup)

@@ -35,6 +35,11 @@ int backup_enter(struct archive *a, struct job_state *r, uint64_t time, uint64_t
 int backup_mark_lost(struct archive *a, const char *folder, const char *id, const char *why);
 int backup_unmark_lost(struct archive *a, const char *id); /* if it has a mark */
 int backup_delete(struct archive *a, const char *id);
+/*
+ * Record that an attempt to make the backup has failed: delete it if `discard` is set, and otherwise mark it as lost.
+ * If a process of another host has finished the backup meanwhile, nothing changes, and *is_made is set.
+ */
+int backup_fail(struct archive *a, const char *id, const char *why, bool discard, bool *is_made);
 /* Build the record of ddb-protocol(5).  Returns DDB_EXIT_NEGATIVE, without logging, if there is no such backup. */
 int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out);
 struct bytes backup_why_lost(struct bytes backup); /* from such an item; empty: it is not lost */

@@ -146,6 +146,27 @@ TEST(a_manifest_keeps_only_the_steps_that_are_needed)
 	check_rows(10, "bulk", "asked" FIRST SECOND, "asked done" FIRST SECOND);
 }
 
+TEST(a_failure_does_not_undo_a_backup_that_another_host_has_finished)
+{
+	for (size_t i = 0; i < 2 * ARRAY_LEN(levels); i++) {
+		bool discard = i % 2 == 1, is_made = false;
+		struct host fast, slow;
+
+		bench_open();
+		create(levels[i / 2], BACKUP_KIND, "asked");
+		host_begin(&fast, levels[i / 2], "fast", BACKUP_KIND);
+		host_begin(&slow, levels[i / 2], "slow", BACKUP_KIND);
+		CHECK_INT(finish(&fast, "end"), 0);
+		CHECK_INT(backup_fail(&slow.a, ID, "why", discard, &is_made), 0);
+		CHECK(is_made);
+		CHECK(strstr(keys_of(levels[i / 2], BACKUP_KIND "/"), RECORDS_DONE) != NULL);
+		CHECK_STR(keys_of(levels[i / 2], "lost/"), "");
+		host_end(&slow);
+		host_end(&fast);
+		bench_close();
+	}
+}
+
 TEST(a_deleted_backup_gets_no_step_result_or_mark)
 {
 	for (size_t i = 0; i < ARRAY_LEN(levels); i++) {
@@ -187,4 +208,5 @@ TEST(no_malformed_head_enters_the_manifest)
 
 CHECK_MAIN(X(of_two_hosts_the_first_to_store_a_step_goes_on) X(a_step_whose_outcome_was_unknown_can_be_repeated)
            X(a_manifest_keeps_only_the_steps_that_are_needed) X(a_deleted_backup_gets_no_step_result_or_mark)
+	   X(a_failure_does_not_undo_a_backup_that_another_host_has_finished)
            X(no_malformed_head_enters_the_manifest))
