@@ -90,7 +90,7 @@ as() { # KEY REGION COMMAND...
 	as ann eu-west-1 ddb create orders --key id
 	ddb down
 	run -2 ddb up --isolate -d --port 0
-	assert_output --partial 'share the tables, which is fixed at the first start'
+	assert_output --partial 'was created with tables that all access keys and regions share'
 	run -2 ddb up --isolate --regions a,b --ephemeral
 	assert_output --partial 'cannot be combined with --isolate'
 	local_start
@@ -105,7 +105,7 @@ as() { # KEY REGION COMMAND...
 	as ann eu-west-1 ddb create own --key id
 	ddb down
 	local_start -sharedDb
-	assert grep -q 'are kept, but not served now' up.log
+	assert grep -q 'are hidden, but not deleted' up.log
 	as ann eu-west-1 ddb create common --key id
 	assert_equal "$(as bob us-east-1 ddb tables)" common
 	ddb down

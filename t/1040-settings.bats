@@ -147,7 +147,7 @@ for r in map(json.loads, sys.stdin):
 	in_force node-a watermark 32M host
 	in_force node-a keep-unarchived 2G flag
 	run -0 ddb config set inflight 300 watermark 48M log-level debug
-	assert_line --partial 'the flag --inflight wins over the stored 300'
+	assert_line --partial 'the flag --inflight overrides the stored 300'
 	assert_line --partial 'watermark: waits for a restart; node-a still has 32M'
 	refute_output --partial log-level
 	assert_equal "$(member inflight value source stored)" '200 flag 300'

@@ -136,9 +136,9 @@ restore_meets() { # SUMMARY: the first attempt has an unknown outcome, and the s
 @test "call: a server that hangs is given up in time" {
 	answers hang
 	run -4 timeout 20 ddb call GetItem --timeout 300ms
-	assert_output --regexp "no answer in time$"
+	assert_output --regexp "no response in time$"
 	run -4 timeout 20 ddb call PutItem --timeout 300ms
-	assert_output --regexp "no answer in time \(a write may have happened\)$"
+	assert_output --regexp "no response in time \(a write may have happened\)$"
 }
 
 @test "call: closed, cut off and damaged answers are tried again" {
@@ -163,7 +163,7 @@ restore_meets() { # SUMMARY: the first attempt has an unknown outcome, and the s
 @test "call: an answer that outgrows the bound is refused" {
 	answers huge
 	run -4 ddb call GetItem --once
-	assert_output --partial "the answer is too large"
+	assert_output --partial "the response is too large"
 }
 
 # bats test_tags=long
@@ -326,7 +326,7 @@ restore_meets() { # SUMMARY: the first attempt has an unknown outcome, and the s
 	unset https_proxy no_proxy NO_PROXY
 	answers 407
 	HTTPS_PROXY=$AWS_ENDPOINT_URL_DYNAMODB run -5 ddb call PutItem --endpoint "$url"
-	assert_output "ddb: $url: the proxy answered with HTTP status 407; see HTTPS_PROXY and NO_PROXY"
+	assert_output "ddb: $url: the proxy responded with HTTP status 407; see HTTPS_PROXY and NO_PROXY"
 	answers close
 	HTTPS_PROXY=$AWS_ENDPOINT_URL_DYNAMODB run -4 ddb call PutItem --once --endpoint "$url"
 	refute_output --partial 'a write may have happened'

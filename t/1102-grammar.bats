@@ -173,7 +173,7 @@ answering() { # ANSWER COMMAND...
 	printf 'id:n\nc:3\n' | ddb import "$T-new" - --key id --delimiter :
 	assert_equal "$(ddb scan "$T-new")" '{"id":"c","n":"3"}'
 	run -2 ddb import "$T-bad" /dev/null --key id --separator ::
-	assert_output --partial 'one character, or tab'
+	assert_output --partial 'expected one character, or the word tab'
 	run -1 ddb desc "$T-bad"
 	run -2 ddb import new s3://bucket/prefix --key id --separator x
 	assert_output --partial "'x' at 'inputFormatOptions.csv.delimiter'"

@@ -96,7 +96,7 @@ is_seen() { # N
 @test "forms: what was left out or had to be decided is told" {
 	answers "200 $TABLE" '200 {}'
 	run -0 ddb load t <<<$';id;n:N\n0;a;3.400\n1;b;0,5'
-	assert_line --partial 'the first column has no name and numbers the rows, so it is left out'
+	assert_line --partial 'the first column has no name and contains row numbers, so it is skipped'
 	assert_line --partial 'numbers like 1.200 were read as 1200, since others have a decimal comma'
 	assert_equal "$(written)" '[{"id":{"S":"a"},"n":{"N":"3400"}},{"id":{"S":"b"},"n":{"N":"0.5"}}]'
 	answers "200 $TABLE" '200 {}'
@@ -127,7 +127,7 @@ is_seen() { # N
 @test "forms: items of one file that have the same key are counted" {
 	answers "200 $TABLE" '200 {}'
 	run -0 ddb load t <<<$'{"id":"1"}\n{"id":"2"}\n{"id":"1"}'
-	assert_output 'ddb: t: 1 items of standard input overwrote other items from that input with the same keys'
+	assert_output 'ddb: t: 1 items of standard input had duplicate keys, and overwrote other items of this load'
 }
 
 @test "forms: an interrupted load says where to go on, and does" {

@@ -116,7 +116,7 @@ service() { # DIRECTORY
 	run -2 ddb load copy app/serverless.yml --like Things --from 2
 	assert_line --partial 'names several data files'
 	run -0 ddb load --all app/serverless.yml --stage live
-	assert_line --partial '`stages` does not have live'
+	assert_line --partial '`stages` does not list live'
 	assert_no_output ids things-dev
 	assert_no_output ids things-live
 	echo '{"di": "b"}' >app/b.json
@@ -168,7 +168,7 @@ service() { # DIRECTORY
 	END
 	cp "$SAMPLES"/{amplify,plain-maps}.json seed
 	run -0 ddb reset --seed seed
-	assert_line --partial 'AWS::StackName is taken to be local'
+	assert_line --partial 'AWS::StackName is assumed to be local'
 	assert_equal "$(ddb tables | xargs)" 'Todo-local-NONE local-orders things'
 	assert_equal "$(ddb ttl Todo-local-NONE)" _ttl
 	assert_equal "$(ddb scan things)" '{"box":{"open":true,"size":{"L":[1.5,"2",null,3],"M":4}},"id":"1","twice":{"a":4}}'
@@ -182,7 +182,7 @@ service() { # DIRECTORY
 	assert_equal "$(ddb tables | xargs)" 'Todo-local-NONE local-orders things'
 	echo '  Up: {Type: AWS::Serverless::Application, Properties: {Location: ../template.yaml}}' >>seed/stacks/db.yaml
 	run -2 ddb reset --seed seed
-	assert_output --partial 'a stack that contains itself'
+	assert_output --partial 'contains itself, or is nested'
 }
 
 # bats test_tags=long
@@ -222,7 +222,7 @@ service() { # DIRECTORY
 	local_start -inMemory
 	run -0 ddb create "$SAMPLES/nested.yaml" --all
 	assert_line --regexp '^ddb: local-things: the replica in eu-west-1 is left out: .*cannot have replicas'
-	assert_line --partial 'the key DelaySeconds is there twice'
+	assert_line --partial 'the key DelaySeconds occurs twice'
 }
 
 # bats test_tags=long

@@ -109,7 +109,7 @@ left() { # IDS
 	run -2 piped '1\n' del --value :n=3
 	run -1 --separate-stderr piped '6\n5\n4\n1\n' del --if 'n > 1' --if 'n < 6' --return
 	assert_output $'{"id":"5","n":5}\n{"id":"4","n":4}'
-	assert_regex "$stderr" '4 keys: 2 deleted, 2 left out by the condition'
+	assert_regex "$stderr" '4 keys: 2 deleted, 2 skipped by the condition'
 	run -1 --separate-stderr piped '2\n2\n' del --return
 	assert_output '{"id":"2","n":2}'
 	assert_regex "$stderr" 'line 2: .* no such item'

@@ -25,7 +25,7 @@ load bash/sync_within
 	run -0 ddb ttl "$TO"
 	assert_output --partial expires
 	run -7 begin --repair --overwrite
-	assert_output --partial "a cut-over has ended this direction"
+	assert_output --partial "the sync in this direction has ended with a cut-over"
 	run -7 ddb sync --state stale
 	assert_output --partial "so it may be in use"
 	run -7 ddb sync "${SIDES[@]}" "$FROM=$TO" --state new --overwrite
@@ -193,7 +193,7 @@ load bash/sync_within
 	status_is '.repaired == 1'
 	edit_state '.Tables[0].Applied -= 25 * 3600000'
 	run -8 again --once
-	assert_output --partial "off for 25 hours"
+	assert_output --partial "stopped for 25 hours"
 	again --repair --once
 	again --once
 }

@@ -18,7 +18,7 @@ setup_file() {
 	ddb del "$TO" 1
 	ddb del "$FROM" 2
 	run -0 again --once
-	assert_output --partial "--repair does that beforehand"
+	assert_output --partial "run --repair to do that in advance"
 	again --cut-over
 	assert_same_items
 	ddb del "$TO" 3

@@ -134,9 +134,9 @@ assert_background_ends() { # STATUS
 	begin --enable --once
 	set_stream "$TO"
 	run -3 again --cut-over --check --quiet
-	assert_output --partial "would verify everything"
+	assert_output --partial "would have to compare all items"
 	run -0 again --once
-	assert_output --partial "cannot show the writes of others: it was disabled"
+	assert_output --partial "stream for other writers: it was disabled"
 	status_is '(.ready | not) and .pause_s == null'
 	again --repair --once
 	status_is .ready

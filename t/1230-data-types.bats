@@ -40,7 +40,7 @@ stored() { # KEY ATTRIBUTES: the item without its key, typed
 	silent scan "$T" --count
 	warns "$lost" update "$T" a --set n=1 --return
 	warns "$lost" transact <<<"{\"get\":\"$T\",\"key\":{\"id\":\"a\"}}"
-	warns 'm \(SS\); without --plain' tail "$T" --plain --from start --once
+	warns 'm \(SS\); omit --plain' tail "$T" --plain --from start --once
 	ddb index "$T" add near=v --vector
 	warns "$lost" search "$T" 1
 	silent search "$T" 1 --csv --select id

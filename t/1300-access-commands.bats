@@ -95,7 +95,7 @@ setup() {
 		key export --out .|is not a regular file
 		key import|standard input: it is empty
 		user update no|needs an option
-		role create no|say who may assume the role
+		role create no|specify who may assume the role
 		role create no --trust a --max-session 13h|--max-session
 		policy put no|put needs --policy
 		policy put table/music --read music|must name its principals; use --policy
@@ -176,7 +176,7 @@ setup() {
 	ddb role create reader --trust dave --read music
 	ddb role create reader --trust dave --read music
 	run -1 ddb role create reader --trust dave --max-session 2h
-	assert_output --partial 'another longest session'
+	assert_output --partial 'a different maximum session duration'
 	ddb role update reader --max-session 2h --tag team=data
 	ddb role list --json | jq -e 'select(.role == "reader") | .max_session_s == 7200 and .tags.team == "data" and .policies.default and
 		.trust_policy.Statement[0].Principal.AWS == ["arn:aws:iam::000000000000:user/dave"]'

@@ -105,7 +105,7 @@ has_plain() {
 	run -2 ddb up --encryption-key key --encryption-key-command 'cat key'
 	assert_output --partial 'not both'
 	run -2 ddb up --encryption-key /dev/null
-	assert_output --partial 'is no regular file'
+	assert_output --partial 'is not a regular file'
 	run -2 ddb up --encryption-key-command 'exit 7'
 	assert_output --partial 'ended with code 7'
 	run -2 ddb up --encryption-key-command 'echo secret-text | rev'
@@ -164,7 +164,7 @@ has_plain() {
 	assert_equal "${#lines[@]}" 1
 	assert_output --partial "is encrypted with the key $(id_of moved)"
 	run -2 ddb up -d --encryption-key wrong
-	assert_output --partial "$TEMP/wrong lacks that key"
+	assert_output --partial "$TEMP/wrong does not contain that key"
 	cp -p wrong key
 	run -2 ddb up
 	run -2 ddb encrypt cat archive.key
@@ -174,7 +174,7 @@ has_plain() {
 	rm home/encryption
 	snapshot >before
 	run -2 ddb up -d
-	assert_output --partial 'encryption is missing; `ddb up --encryption-key FILE`'
+	assert_output --partial 'encryption is missing; restore it with `ddb up --encryption-key FILE`'
 	run -2 ddb up -d --encryption-key wrong
 	assert_output --partial "node-a is encrypted with the key $(id_of moved)"
 	snapshot | diff before -
@@ -251,7 +251,7 @@ has_plain() {
 	ddb encrypt new-key other
 	cp home/encryption before
 	run -2 ddb encrypt on --key-file other
-	assert_output --partial 'lacks that key'
+	assert_output --partial 'does not contain that key'
 	diff before home/encryption
 
 	mv key moved
@@ -278,7 +278,7 @@ has_plain() {
 	cluster_start --replicas 1
 	fill
 	ONLY_HERE=$TEMP/key run -3 ddb encrypt on --key-command 'cat "$ONLY_HERE"'
-	assert_output --partial 'the nodes have not taken the key'
+	assert_output --partial 'the nodes have not loaded the key'
 	grep aws_secret_access_key home/credentials
 	has_item
 	assert_equal "$(ddb config get encryption)" off

@@ -49,7 +49,7 @@ setup_file() {
 	refuses 2 'that is the checkpoint' "$T" --checkpoint checkpoint --on-failure ./checkpoint -- cat
 	touch plain
 	refuses 2 'not an executable file' "$T" -- ./plain
-	refuses 2 'must stand in a list' "$T" --filter '{"eventName":"INSERT"}' -- cat
+	refuses 2 'must be in a list' "$T" --filter '{"eventName":"INSERT"}' -- cat
 	refuses 9 'none/failed: No such file' "$T" --on-failure none/failed -- cat
 	refuses 9 'none/checkpoint.lock: No such file' "$T" --checkpoint none/checkpoint -- cat
 	trigger_start -- cat
@@ -131,7 +131,7 @@ setup_file() {
 	assert_equal "$(calls)" 1
 	grep 'sent an empty response for SequenceNumber .* --empty-answer failure' err
 	assert_equal "$(calls --empty-answer failure)" 2
-	grep 'its answer is empty' err
+	grep 'its response is empty' err
 	assert_equal "$(calls --empty-answer success)" 1
 	assert_no_output cat err
 }

@@ -85,7 +85,7 @@ trim() { # ID [N]: puts this item, and then so many others that ddb trims it
 	aws_counts aws '.hits.lost_cursors == 4'
 	aws_do aws 'set?lost-cursors=1000'
 	run -4 ddb tail "$T" --from start --once
-	assert_output --partial 'keeps refusing the shards'
+	assert_output --partial 'keeps rejecting the shards'
 }
 
 # bats test_tags=long

@@ -102,7 +102,7 @@ crash() { # HOST
 	at a config set nodes 1
 	wait_for is_draining a c2
 	run -1 at a node drain --cancel c2
-	assert_output --partial 'the setting nodes drains it'
+	assert_output --partial 'it is draining because the setting `nodes` was lowered'
 	run -1 at a node add x --zone zone-a
 	assert_output --partial 'the setting nodes is 1, and decides'
 	run -1 at a node remove c2

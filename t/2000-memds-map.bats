@@ -154,7 +154,7 @@ PARTITIONS='[partition{group=10 high="m"} partition{group=11 low="m"}]'
 	assert_output --partial 'cluster: line 1: made by a newer version of ddb'
 	printf 'format 1\nnonsense\n' >"$HOME_DIR/cluster"
 	run -2 env DDB_HOME="$HOME_DIR" ddb-memds
-	assert_output --partial 'cluster: line 2: a line begins with format'
+	assert_output --partial 'cluster: line 2: a line must begin with format'
 }
 
 # bats test_tags=long

@@ -159,7 +159,7 @@ encrypted_log() { # the same records as $WAL, in a home
 	mv "$SECRET" "$TEMP/moved"
 	run -2 --separate-stderr ddb-wal cat --json "$TEMP/moved"
 	assert_output ""
-	assert_regex "$stderr" "is encrypted with the key $ID, and lies in no home; set DDB_ENCRYPTION_KEY"
+	assert_regex "$stderr" "is encrypted with the key $ID, and is not inside a home; set DDB_ENCRYPTION_KEY"
 	DDB_ENCRYPTION_KEY=$TEMP/key ddb-wal cat --json "$TEMP/moved" | jq -c 'del(.position)' | cmp - "$TEMP/plain"
 }
 
@@ -188,9 +188,9 @@ encrypted_log() { # the same records as $WAL, in a home
 		struct.pack_into("<I", r, 68, zlib.crc32(r[:68])); f.seek(0); f.write(s)
 	END
 	run -9 ddb-wal cat --json "$SECRET"
-	assert_output --partial "position 0: the record has sound checksums, but does not decrypt"
+	assert_output --partial "position 0: the record has valid checksums, but does not decrypt"
 	run -9 ddb-node --rows "$SECRET"
-	assert_output --partial "position 0: the record has sound checksums, but does not decrypt"
+	assert_output --partial "position 0: the record has valid checksums, but does not decrypt"
 }
 
 @test "wal: what cannot be read is a local error, and bad use is told" {

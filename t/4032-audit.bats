@@ -40,7 +40,7 @@ logged() { # FILTER: of jq, for one line
 	rm "$DDB_HOME/log/audit.jsonl"
 	mkdir "$DDB_HOME/log/audit.jsonl"
 	assert_equal "$(post PutItem "$put")" '{}'
-	wait_for grep -r 'lines of the audit log are lost' "$DDB_HOME/log"
+	wait_for grep -r 'audit records are lost until this file' "$DDB_HOME/log"
 	rmdir "$DDB_HOME/log/audit.jsonl"
 	post PutItem "$put"
 	wait_for logged '.kind == "gap" and .outcome == "lost" and .count == 1'

@@ -181,7 +181,7 @@ commit_timestamps() {
 	kill -STOP "$PAUSED"
 	run -1 ddb upgrade check
 	assert_line --regexp '^node b +away$'
-	assert_line 'node b is down or does not answer, so it cannot be checked.'
+	assert_line 'node b is down or does not respond, so it cannot be checked.'
 	assert_output --partial 'no way back to version 0.1.0'
 	run -1 ddb upgrade finish
 	assert_output --partial 'node b does not respond'

@@ -71,7 +71,7 @@ status_says() { # TEXT
 	printf 'GET / HTTP/1.0\r\n\r\n' >&"$conn"
 	before=$(pgrep -P "$pid" '^ddb-(node|memds|autoadmin|archive)' | xargs)
 	run -0 ddb deploy --force "$TEMP/two"
-	assert_output "the supervisor goes on with the programs in $TEMP/two"
+	assert_output "the supervisor now runs the programs in $TEMP/two"
 	assert_equal "$(supervisor)" "$pid"
 	runs_from two "$pid"
 	assert_equal "$(pgrep -P "$pid" '^ddb-(node|memds|autoadmin|archive)' | xargs)" "$before"
@@ -155,7 +155,7 @@ status_says() { # TEXT
 	pid=$(supervisor)
 	port=$(<"$DDB_HOME/regions/eu-west-1/port")
 	run -0 ddb deploy --force --region eu-west-1 "$TEMP/two"
-	assert_line "the supervisor of all regions goes on with the programs in $TEMP/two"
+	assert_line "the supervisor of all regions now runs the programs in $TEMP/two"
 	runs_from two "$pid"
 	runs_from two "$(<"$DDB_HOME/regions/eu-west-1/ddb.pid")"
 	runs_from one "$(<"$DDB_HOME/regions/first.pid")"

@@ -108,7 +108,7 @@ items_are() { # KEYS
 	wait_for status 'all(.cluster.nodes[]; .clock == "disputed")'
 	put over -1
 	wait_for items_are lasting
-	wait_for has_event 'finds the clocks 7[12][09][09]\.. s apart, and no majority'
+	wait_for has_event 'sees clocks that differ by 7[12][09][09]\.. s, with no majority'
 	run -1 ddb status -q
 }
 

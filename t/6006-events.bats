@@ -21,14 +21,14 @@ noted() { # KIND TEXT
 	leader=$(ddb status --json | jq -r '.cluster.nodes | max_by(.leading).name')
 	events 'any(.[]; .kind == "control")'
 	kill -STOP "$(pid_of ddb-node "$leader")"
-	wait_for noted away "^node $leader does not answer$"
+	wait_for noted away "^node $leader does not respond$"
 	wait_for noted leader "^node [abc] leads .*partitions? .*in place of node $leader$"
 	kill -CONT "$(pid_of ddb-node "$leader")"
-	wait_for noted back "^node $leader answers again, after [0-9.]+ s$"
+	wait_for noted back "^node $leader responds again, after [0-9.]+ s$"
 
 	seq 500 | sed 's/.*/{"k":"&"}/' >"$TEMP/items"
 	timeout 10 ddb load music "$TEMP/items" 2>/dev/null || :
-	wait_for noted limit '^table music: writes beyond 1 capacity unit a second are throttled$'
+	wait_for noted limit '^table music: writes beyond 1 capacity unit per second are throttled$'
 	ddb split music
 	noted split '^table music: partition [0-9]+ was split; the new one is [0-9]+$'
 

@@ -149,7 +149,7 @@ targets() { # TABLE [OPTION...]
 	cluster_start --replicas 1
 	run -0 ddb create orders serverless.yml
 	assert_line --partial 'the plugin serverless-dynamodb-ttl is not run'
-	assert_line --regexp 'line 8: .* names no logical ID'
+	assert_line --regexp 'line 8: .* does not name the logical ID'
 	assert_line --regexp 'line 9: .write. of capacities is left out'
 	refute_output --partial serverless-offline
 	assert_equal "$(targets orders)" '[["read",20,400,57],["write",5,200,75]]'

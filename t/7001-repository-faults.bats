@@ -106,7 +106,7 @@ requests() { # METHOD
 	assert_output '4 x'
 	fake_does garbage
 	run -$UNAVAILABLE repo --retry 1ms list
-	assert_output --partial '200, but the answer is not XML'
+	assert_output --partial '200, but the response is not XML'
 }
 
 versions() { # PREFIX: the keys in the first page of versions

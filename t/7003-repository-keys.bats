@@ -76,7 +76,7 @@ process() {
 	run -$REFUSED repo --profile fails list
 	assert_output 'repo: credential_process of the profile fails: the command ended with code 7'
 	run -$REFUSED repo --profile old list
-	assert_output 'repo: credential_process of the profile old: the answer is not a JSON object'
+	assert_output 'repo: credential_process of the profile old: the response is not a JSON object'
 	AWS_WEB_IDENTITY_TOKEN_FILE='' run -$REFUSED repo --profile sso list
 	assert_output --partial 'credential_process = aws configure export-credentials --profile sso'
 }
@@ -114,7 +114,7 @@ process() {
 	assert_output --partial '/container: 401'
 	printf 'two\nlines\n' >"$HOME/token"
 	run -$REFUSED repo --role container list
-	assert_output --partial 'a token is one line of text'
+	assert_output --partial 'the token must be one line of text'
 	AWS_EC2_METADATA_DISABLED=true run -$REFUSED repo --role instance list
 	assert_output --partial 'AWS_EC2_METADATA_DISABLED is true'
 	assert_equal "$(wc -l <"$ROLES/seen")" 2

@@ -129,9 +129,9 @@ scratch_of() { # COMMAND...
 	has_metric "ddb_archive_key_bytes\{.*key=\"$OLD\".* [1-9]"
 	has_metric 'ddb_archive_key_bytes\{.*key="none".* [1-9]'
 	run -1 ddb-archive key --remove "$OLD"
-	assert_output --partial 'objects need it'
+	assert_output --partial 'some objects are still encrypted with it'
 	run -1 ddb-archive key --remove "$NEW"
-	assert_output --partial 'it encrypts new objects'
+	assert_output --partial 'it is the current key for new objects'
 	run -1 ddb-archive key --remove 0123456789abcdef
 	assert_output --partial 'does not have it'
 	run -2 ddb-archive key --remove 12
@@ -165,7 +165,7 @@ scratch_of() { # COMMAND...
 	mkdir "$DDB_HOME/archive"
 	assert_equal "$(states)" 'current unsure'
 	run -1 ddb-archive key --remove "$OLD"
-	assert_output --partial 'the archive has vanished or was replaced'
+	assert_output --partial 'the archive is missing or was replaced'
 	assert_equal "$(wc -l <"$DDB_HOME/archive.key")" 2
 }
 
@@ -363,7 +363,7 @@ status_says() { # TEXT
 	mv "$TEMP/host.key" "$TEMP/away.key"
 	for command in verify mend prune key; do
 		run -2 ddb-archive "$command"
-		assert_output --partial 'put the key back'
+		assert_output --partial 'restore the key, and try again'
 	done
 	mv "$TEMP/away.key" "$TEMP/host.key"
 }
@@ -415,7 +415,7 @@ status_says() { # TEXT
 	run -2 ddb-archive "${lost[@]}" --key-file "$TEMP/safe/archive.key"
 	assert_output --partial 'set DDB_ENCRYPTION_KEY'
 	DDB_ENCRYPTION_KEY=$TEMP/new.key run -2 ddb-archive "${lost[@]}" --key-file "$TEMP/safe/archive.key"
-	assert_output --partial 'lacks that key'
+	assert_output --partial 'does not contain that key'
 	run -2 ddb-archive "${lost[@]}" --key-file "$TEMP/plain.key" --access-key "$TEMP/safe/access.key"
 	assert_output --partial 'set DDB_ENCRYPTION_KEY'
 	run -3 ddb-archive "${lost[@]}" --key-file "$TEMP/plain.key" --dry-run

@@ -214,7 +214,7 @@ wipe() { # NODE
 	kill -STOP "$a"
 	run -4 ddb-archive push tab
 	kill -CONT "$a"
-	assert_output --partial 'a replica that may have it does not answer'
+	assert_output --partial 'a replica that may have it does not respond'
 	run -0 ddb-archive push tab
 	assert_output ''
 	[ "$(ddb-archive restore tab --print --to-time "$time" | grep -c '"last"')" -eq 1 ]

@@ -169,7 +169,7 @@ unreadable() { # FILE
 	ddb drop holes --yes
 	rm "$missing"
 	run -1 ddb restore "$arn" --as never
-	assert_output --regexp 'is missing|no such object|lacks a segment'
+	assert_output --regexp 'is missing|no such object|a missing segment'
 	find "${missing%/*}" -type f -delete
 	run -8 ddb-archive restore holes --print
 }

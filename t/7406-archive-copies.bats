@@ -296,7 +296,7 @@ copy_with() { # TOOL
 	assert_regex "$stderr" 'is damaged, or its archive key is missing: tables may be restored without their latest writes'
 	rm -r "$TEMP/copy/$OLD/reach"
 	recover_copy 3 --dry-run east west
-	assert_regex "$stderr" 'table west: its log goes on after the time that is listed'
+	assert_regex "$stderr" 'table west: its log continues past the listed time'
 
 	copy_all
 	cp -a "$TEMP/early/$OLD/reach" "$TEMP/copy/$OLD"

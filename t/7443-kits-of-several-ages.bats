@@ -178,10 +178,10 @@ has_forked() { # HOME
 	on real ddb-archive key --quiet
 	run -0 on real ddb-archive key --rewrite
 	assert_output --partial 'no longer open the archive'
-	assert_output --partial 'the last recovery kit is not current'
+	assert_output --partial 'the last recovery kit is out of date'
 	on real ddb kit save 2.kit
 	run -0 on real ddb-archive key --rewrite
-	refute_output --partial 'not current'
+	refute_output --partial 'out of date'
 	on real ddb down
 	kit_restores 2 0
 	start drill

@@ -127,9 +127,9 @@ all_are_up() {
 	ddb cert host 10.77.0.2 --home "$TEMP/other"
 	cp "$TEMP/other/tls/host.pem" "$TEMP/b/tls/host.pem"
 	run -4 on b ddb status
-	wait_for grep -q 'dropped a client at 10.77.0.2:.*: its certificate is of another cluster' "$TEMP/a/log/ddb-memds"
+	wait_for grep -q 'dropped a client at 10.77.0.2:.*: its certificate belongs to another cluster' "$TEMP/a/log/ddb-memds"
 	run_on b ddb-node --node b --first-life
-	wait_for grep -q "tls:10.77.0.1:7002: cannot connect: it refuses this side's certificate, which is of another cluster" \
+	wait_for grep -q "tls:10.77.0.1:7002: cannot connect: it rejects this host's certificate, which belongs to another cluster" \
 		"$TEMP/b/log/ddb-node"
 }
 

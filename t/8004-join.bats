@@ -186,7 +186,7 @@ as_stranger() { # FORMAT
 	token=$(enrol a init)
 	enrol d init
 	run -5 enrol b join "$token" --via "$NET.4"
-	assert_output --partial 'it belongs to another cluster than the token'
+	assert_output --partial 'the token is for a different cluster'
 	at d down
 	run -2 enrol d join "$token"
 	assert_output --partial 'is the home of another cluster'

@@ -270,7 +270,7 @@ by_hand() { # [LINE OF THE CLUSTER FILE]
 	done
 	wait "${pids[@]}"
 	wait_for on a ddb del notes 1
-	wait_for grep -rq 'of another cluster' "$TEMP/a/log"
+	wait_for grep -rqE 'certificate.* (is of|belongs to) another cluster' "$TEMP/a/log"
 	wait_for status_says 'belongs to another cluster.*ddb rescue' on a ddb
 	run -1 status_says hangs on a ddb
 	on c ddb get notes 1 --consistent

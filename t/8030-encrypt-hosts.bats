@@ -180,7 +180,7 @@ three_hosts() {
 	at c up -d --port 0
 	wait_for at c encrypt status
 	run -1 at c archive key --remove "$old"
-	assert_output --partial 'objects need it'
+	assert_output --partial 'some objects are still encrypted with it'
 	at c get notes first | grep marked-value
 	at c limits notes --json | jq -se 'any(.kind == "write" and .max == 200 and .target == 50)'
 	at c token create >token

@@ -8,7 +8,7 @@ int cmd_bulk(int argc, char **argv)
 	struct archive_options o = { .home = NULL };
 	const char *id = NULL, *give_up = NULL;
 	const struct opt opts[] = {
-		OPT_STR(0, "record", "ID", "the last part of the bulk put's ARN", &id),
+		OPT_STR(0, "record", "ID", "id of the bulk put: the text after the last / of its ARN", &id),
 		OPT_LAST(0, "give-up", "WHY", NULL, &give_up),
 		ARCHIVE_OPTS(o),
 		OPT_END,
@@ -24,7 +24,7 @@ int cmd_bulk(int argc, char **argv)
 
 	opt_parse(&usage, argc, argv);
 	if (id == NULL || !job_state_is_id(id))
-		opt_fail(&usage, "--record needs the last part of a bulk put's ARN");
+		opt_fail(&usage, "give --record ID, where ID is the text after the last / of the bulk put's ARN");
 	code = timeline_open(&a, &o);
 	if (code == 0)
 		code = job_state_open(&a, JOB_STATE_BULK, id, &r);

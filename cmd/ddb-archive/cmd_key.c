@@ -84,7 +84,7 @@ static bool share_key(const struct archive *a, const char *path)
 	         spawn_run(&(struct spawn_opts){ .args = args, .in = SPAWN_NULL }, SHARE_MS, NULL, &status) == 0 &&
 	         status == 0;
 	if (!shared)
-		log_warn("the other hosts need the archive keys in %s, too; `ddb key adopt --archive` distributes them",
+		log_warn("the other hosts also need the archive keys in %s; run `ddb key adopt --archive` to send them",
 		         path);
 	settings_msg_fini(&doc);
 	free(program);
@@ -242,24 +242,24 @@ static int remove_key(struct key_command *k, const struct key_usage *u)
 	if (!repo_has_key(k->a.repo, k->remove))
 		why = "the key file does not have it";
 	else if (k->remove == u->key)
-		why = "it encrypts new objects; `ddb-archive key` makes another one";
+		why = "it is the current key for new objects; first run `ddb-archive key` to create a new one";
 	else if (key_tally_bytes(&u->tally, k->remove) > 0)
-		why = "objects need it; run `ddb-archive key --rewrite` first";
+		why = "some objects are still encrypted with it; run `ddb-archive key --rewrite` first";
 	else if (folder_try_refresh(&k->a) != REPO_OK)
-		why = "the manifest cannot be read, so it is unknown which predecessors may need the key; see `ddb "
-		      "status`";
+		why = "cannot read the manifest to check whether the archive of an earlier cluster needs the key; see "
+		      "`ddb status`";
 	else if (key_usage_is_in_doubt(&k->a))
-		why = "the archive has vanished or was replaced, and may need the key when it is restored; see `ddb "
-		      "status`";
+		why = "the archive is missing or was replaced, and the key may be needed if you get the original back; "
+		      "see `ddb status`";
 	else if (key_tally_has(&u->tally, k->remove))
 		why = "the key file has just changed, so a write may still use it; try again in two minutes";
 	if (why != NULL) {
-		log_err("the key " KEYRING_ID " is not removed: %s", k->remove, why);
+		log_err("the key " KEYRING_ID " was not removed: %s", k->remove, why);
 		return DDB_EXIT_NEGATIVE;
 	}
 	code = edit_keys(k, &(struct encrypt_edit){ .remove = k->remove });
 	if (code == 0 && others_need_keys(k))
-		log_warn("remove the archive key on the other hosts, too, and then run `ddb key adopt --archive`");
+		log_warn("also remove this key on each other host, and then run `ddb key adopt --archive`");
 	return code;
 }
 
@@ -305,8 +305,8 @@ static void warn_of_kits(const struct key_command *k)
 		         repo_key(k->a.repo));
 	if (k->o.key_file == NULL && home_has(k->a.home, SETTINGS_COPY_DIR SETTINGS_COPY_KIT) &&
 	    (spawn_run(&check, KIT_CHECK_MS, NULL, &status) != 0 || status != 0))
-		log_warn("the last recovery kit is not current; if it is missing the current archive key, it cannot "
-		         "recover any backup after the rewrite; run `ddb kit save FILE` now");
+		log_warn("the last recovery kit is out of date.  After the rewrite, a kit without the current archive "
+		         "key cannot recover any backup; run `ddb kit save FILE` now");
 	free(program);
 }
 

@@ -106,7 +106,7 @@ static int retire(struct identity *id, enum msg_standing why)
 	if (why != MSG_STANDING_DIVERGED)
 		identity_give_up(id, "the node runs from an older copy");
 	else if (notices_note_diverged(id->dir, id->incarnation) == 0)
-		identity_give_up(id, "the node has another history than the cluster");
+		identity_give_up(id, "the node's history has diverged from the cluster's");
 	return DDB_EXIT_IO;
 }
 

@@ -292,7 +292,7 @@ int region_keys_examine(struct region_keys *k)
 		log_info("table %s: %zu keys differ; waiting for the writes under way to reach all regions",
 		         k->set->replica[0].name, k->n);
 		code = round < ROUNDS_MAX ? one_round(k, mark)
-		                          : region_set_fail(k->set, "%zu items change, but stay behind", k->n);
+		                          : region_set_fail(k->set, "%zu items keep changing, and still differ", k->n);
 	}
 	drop_keys(k);
 	free(mark);

@@ -235,7 +235,7 @@ static int prepare(struct sync *s)
 	SYNC_FOREACH_TABLE(s, t)
 		t->stream[SYNC_SOURCE].shards.spares_idle = t->stream[SYNC_TARGET].shards.spares_idle = false;
 	if (code == 0 && s->state.journal.incomplete && !s->o.verify)
-		log_warn("writes to the target may have gone unseen, so this cut-over verifies everything");
+		log_warn("other writers may have changed the target unnoticed, so this cut-over compares all items");
 	if (code == 0)
 		code = sync_turns_while(s, is_scanning);
 	if (code == 0)
@@ -244,7 +244,7 @@ static int prepare(struct sync *s)
 		code = await_quiet(s, &full);
 	if (code != 0)
 		log_err("nothing was cut over%s",
-		        code != DDB_EXIT_FENCED ? "; the source is still the one to use" : " by this command");
+		        code != DDB_EXIT_FENCED ? "; keep using the source" : " by this command");
 	else if (!full && !s->state.disabling)
 		log_warn("sync assumed that it has read all changes, but empty responses from a stream do not prove "
 		         "that; --disable-stream or --verify would have made it certain");

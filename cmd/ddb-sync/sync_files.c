@@ -38,9 +38,9 @@ static int say_busy(const char *path, const char *lock_path)
 	pid_t pid;
 
 	if (pidfile_read(lock_path, &pid) == PIDFILE_HELD)
-		log_err("%s: another ddb sync uses this state; stop it first (kill %ld)", path, (long)pid);
+		log_err("%s: another ddb sync is using this state file; stop it first (kill %ld)", path, (long)pid);
 	else
-		log_err("%s: another ddb sync uses this state; stop it first", path);
+		log_err("%s: another ddb sync is using this state file; stop it first", path);
 	return DDB_EXIT_BUSY;
 }
 

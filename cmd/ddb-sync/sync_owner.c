@@ -206,7 +206,7 @@ int sync_owner_mark_in_use(struct sync *s)
 		char *value = mem_fmt("%" PRIu64 " %s", s->state.ended_ms, t->id[SYNC_SOURCE]);
 		int code = sync_tags_set(
 			s, t, SYNC_TAGS_TOOK_OVER, value,
-			"the target is not tagged as being in use, so make sure that no copy of the state resumes");
+			"the target is not tagged as being in use, so do not resume from a copy of the state file");
 		struct claim c;
 
 		free(value);

@@ -51,8 +51,8 @@ static void add_job(struct shard_jobs *all, struct sync_table *t, enum sync_side
 static void stop_watching(struct sync *s, const struct sync_table *t, const char *why)
 {
 	if (!s->state.journal.incomplete)
-		log_warn("%s: the target's stream cannot show the writes of others: %s; a cut-over will verify "
-		         "everything, unless --repair does that beforehand",
+		log_warn("%s: cannot watch the target's stream for other writers: %s; a cut-over will compare all "
+		         "items, unless you run --repair first",
 		         t->name[SYNC_TARGET], why);
 	s->state.journal.incomplete = true;
 }

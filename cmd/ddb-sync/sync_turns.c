@@ -111,8 +111,8 @@ static int next_phase(struct sync *s)
 		return sync_turns_begin_verify(s);
 	s->state.phase = SYNC_FOLLOW;
 	if (!s->o.once && !s->o.cut_over)
-		log_info("following the source's changes; when sync reports that it is ready, stop the writers and "
-		         "this command, and run it with --cut-over");
+		log_info("following the source's changes.  When the sync reports that it is ready, stop all writers, "
+		         "stop this command, and run it again with --cut-over");
 	return sync_files_save(&s->files, &s->state);
 }
 
@@ -130,20 +130,20 @@ static int mend_gap(struct sync *s)
 	int code;
 
 	if (s->state.disabling && s->o.cut_over) {
-		log_warn("the disabled streams cannot be read to their end, so sync compares all items instead");
+		log_warn("cannot read the last changes from the disabled streams; comparing all items instead");
 		s->streams_lost = true;
 		sync_note_change(s, NULL, SYNC_SOURCE); /* there may have been writes */
 		return 0;
 	}
 	if (!s->may_repair) {
-		log_err("the target is missing changes; `ddb sync --state %s --repair%s` takes a new position in the "
-		        "stream, and makes the tables equal again",
+		log_err("the target is missing changes that can no longer be read from the stream; run `ddb sync "
+		        "--state %s --repair%s` to make the tables equal again",
 		        s->o.state, lacks_stream(s) ? " --enable" : "");
 		sync_files_note_end(&s->files, DDB_EXIT_WINDOW);
 		return DDB_EXIT_WINDOW;
 	}
 	s->may_repair = false;
-	log_warn("after this gap, the sync continues from a new position in the stream");
+	log_warn("some changes are no longer in the stream; restarting from a new position, and repairing the target");
 	signals_close(&s->stop); /* nothing polls for signals meanwhile */
 	code = sync_check_mend(s);
 	if (code != 0)
@@ -170,7 +170,7 @@ bool sync_turns_can_resume(const struct sync *s)
 		return false;
 	}
 	if (applied_ms < now - SOURCE_KEPT_MS) {
-		log_err("the sync has been off for %" PRIu64 " hours, and a stream keeps changes for only 24 hours",
+		log_err("the sync was stopped for %" PRIu64 " hours, and a stream keeps changes for only 24 hours",
 		        (now - applied_ms) / 3600000);
 		return false;
 	}
@@ -196,7 +196,7 @@ int sync_turns_resume(struct sync *s)
 		return mend_gap(s);
 	if ((s->o.repair && s->state.phase == SYNC_FOLLOW) || is_about_to_watch(&s->state))
 		return sync_turns_begin_verify(s);
-	log_info("%sfrom %s to %s, in the phase %s", s->state.cut_overs % 2 == 1 ? "back " : "",
+	log_info("syncing %sfrom %s to %s, in the phase %s", s->state.cut_overs % 2 == 1 ? "back " : "",
 	         client_endpoint(s->control[SYNC_SOURCE].client), client_endpoint(s->control[SYNC_TARGET].client),
 	         sync_phase_names[s->state.phase]);
 	return sync_files_save(&s->files, &s->state);
@@ -241,7 +241,7 @@ static int check_goal(const struct sync *s)
 {
 	if (s->goal_ms == 0 || is_endless(s) || clock_ms() < s->busy_ms + GOAL_MS + s->o.timeout_ms)
 		return 0;
-	log_err("the streams return no changes, but their end has not been reached; try again");
+	log_err("timed out waiting to reach the end of the streams, which return no more changes; try again");
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -368,7 +368,8 @@ static int passed_elsewhere(struct sync *s, uint64_t *ms)
 
 	*ms = theirs.tables_n > 0 && theirs.phase < SYNC_ENDED ? sync_state_applied_ms(&theirs) : sync_wall_ms();
 	if (*ms < sync_wall_ms() - s->o.timeout_ms && sync_scan_due(s) == SHARDS_NEVER) {
-		log_warn("the sync of %s lags by more than --timeout, so these differences may just be lag",
+		log_warn("the sync that uses %s is more than --timeout behind, so these differences may be changes "
+		         "that it has not applied yet",
 		         s->o.state);
 		code = sync_verify_give_up(s);
 	}

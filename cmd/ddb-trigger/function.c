@@ -74,7 +74,7 @@ static enum function_end judge_answer(struct function *f)
 	if (a->function_error || answer_is_error(buf_view(&a->body)))
 		return function_fail(f, FUNCTION_FAILED, "it reported an error: %.*s", BYTES_ARG(shown));
 	if (f->o->empty == FUNCTION_EMPTY_FAILURE && answer_is_blank(buf_view(&a->body)))
-		return function_fail(f, FUNCTION_FAILED, "its answer is empty, as that of AWS SAM after a timeout");
+		return function_fail(f, FUNCTION_FAILED, "its response is empty, which in AWS SAM means a timeout");
 	return FUNCTION_ANSWERED;
 }
 

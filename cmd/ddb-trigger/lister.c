@@ -134,7 +134,7 @@ static void refresh(struct lister *l)
 	pthread_mutex_unlock(&t->mutex);
 	if (oldest_ms < clock_wall_us() / 1000 - SOURCE_KEPT_MS)
 		trigger_report_gap(t,
-		                   "a record is unfinished after 24 hours, and the stream is dropping those behind it");
+		                   "a record is still unfinished after 24 hours, so the records after it are expiring");
 	l->refreshed_ms = clock_ms();
 }
 

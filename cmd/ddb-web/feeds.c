@@ -88,7 +88,7 @@ static void drop_feed(struct feed *f)
 		if (f->runner->has_ended)
 			answer_with_lines(f, req, BYTES_NONE);
 		else
-			respond_error(req, 502, "Unreachable", "`ddb %s` has not ended in time.", f->command->words[0]);
+			respond_error(req, 502, "Unreachable", "`ddb %s` timed out.", f->command->words[0]);
 	}
 	f->is_dropped = true;
 	runner_kill(f->runner);
@@ -183,7 +183,8 @@ static struct feed *start_feed(struct feeds *all, struct http_req *req, const st
 
 	if (all->is_stopping || !make_room(all, q->command->is_report)) {
 		respond_error(req, 503, "Busy",
-		              all->is_stopping ? "ddb web is ending." : "Too many live views are open; close some.");
+		              all->is_stopping ? "ddb web is shutting down."
+		                               : "Too many live views are open; close some.");
 		return NULL;
 	}
 	runner = runner_new(all->loop, &how);

@@ -40,12 +40,12 @@ static bool is_from_own_site(const struct httpmsg *m)
 
 const char *guard_check(const struct httpmsg *m, const char *token, struct bytes *path)
 {
-	static const char other_page[] = "ddb web refuses requests from other pages.\n";
+	static const char other_page[] = "ddb web rejects requests from other pages.\n";
 	struct bytes rest = m->path, wanted = bytes_str(token);
 
 	if (!has_local_host(m))
-		return "ddb web answers only under the names localhost, 127.0.0.1 and [::1].\n"
-		       "From another machine, forward its port with `ssh -L`; see ddb-web(1).\n";
+		return "ddb web responds only to the host names localhost, 127.0.0.1 and [::1].\nFrom another machine, "
+		       "forward its port with `ssh -L`; see ddb-web(1).\n";
 	if (!has_own_origin(m))
 		return other_page;
 	if (!bytes_skip(&rest, BYTES_LIT("/")) || !bytes_eq_const(text_take_until(&rest, '/'), wanted))

@@ -62,7 +62,7 @@ int call_run(int argc, char **argv)
 	struct buf body;
 
 	if (!is_operation(argv[i]))
-		opt_fail(&usage, "operation \"%s\": letters, digits, _ and . only", argv[i]);
+		opt_fail(&usage, "operation \"%s\": a name may contain only letters, digits, _ and .", argv[i]);
 	buf_init(&body, BODY_BYTES_MAX + 65536);
 	if (i + 1 == argc)
 		buf_str(&body, "{}");

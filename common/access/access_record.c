@@ -114,7 +114,7 @@ static bool check_role(const struct access_record *r, char *why)
 	if (!is_document(r->trust))
 		return refuse(why, "its trust policy is missing, or not UTF-8");
 	if (r->session_s < ACCESS_SESSION_S_MIN || r->session_s > ACCESS_SESSION_S_MAX)
-		return refuse(why, "its longest session must be between 1 and 12 hours");
+		return refuse(why, "its maximum session duration must be between 1 and 12 hours");
 	return check_principal(r, why);
 }
 

@@ -98,8 +98,8 @@ static const char *flaw_of(struct bytes v, size_t max)
 		word.n++;
 	rest = text_trim((struct bytes){ v.p + word.n, v.n - word.n });
 	if (rest.n > 0 && (rest.p[0] == '#' || rest.p[0] == ';'))
-		return "has a comment after it, which AWS's tools take for a part of it; give the comment a line of "
-		       "its own";
+		return "has a comment after it, which AWS's tools read as part of the value; move the comment to its "
+		       "own line";
 	return rest.n > 0  ? "has blanks in it"
 	       : v.n > max ? "is too long"
 	                   : "has a character that is not printable ASCII";

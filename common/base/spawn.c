@@ -235,7 +235,7 @@ int spawn_key_command(const char *command, uint64_t limit_ms, struct buf *output
 	if (error == ETIMEDOUT)
 		buf_str(why, "timed out");
 	else if (error == EFBIG)
-		buf_str(why, "prints far more than a key");
+		buf_str(why, "prints too much output for a key");
 	else if (error != 0)
 		buf_fmt(why, "cannot be run: %s", strerror(error));
 	else if (status != 0)

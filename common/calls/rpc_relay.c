@@ -48,7 +48,7 @@ __attribute__((format(printf, 3, 4))) static enum result fail(struct rpc_relay *
 
 enum result rpc_relay_malformed(struct rpc_relay *r)
 {
-	return fail(r, RESULT_INTERNAL, "region %s has sent a malformed answer", r->region);
+	return fail(r, RESULT_INTERNAL, "region %s has sent a malformed response", r->region);
 }
 
 static enum result refused(struct rpc_relay *r, unsigned result, struct bytes text)
@@ -144,7 +144,7 @@ static enum result call(struct rpc_relay *r, struct rpc_relay_request *q, bool *
 	put_pass(r, q, done, n, &pass);
 	if (!rpc_ask(r->link, CLUSTER_RELAY, MSG_region_pass, buf_view(&pass), &answer))
 		result = fail(r, RESULT_UNAVAILABLE,
-		              "the ddb-relay of this host does not answer; one runs on each host with a router");
+		              "the ddb-relay of this host does not respond; one runs on each host with a router");
 	else if (!msg_get_region_answer(buf_view(&answer), &m, MSG_VERSION))
 		result = rpc_relay_malformed(r);
 	else if (m.result != RESULT_OK && m.result < RESULT_COUNT && m.text.n > 0)

@@ -105,8 +105,8 @@ static bool explain(struct client_curl *c, CURLcode code, struct client_http_ans
 	c->curl.getinfo(c->easy, CURLINFO_OS_ERRNO, &os_error);
 	a->refused = code == CURLE_COULDNT_CONNECT && os_error == ECONNREFUSED;
 	if (of_proxy >= 300)
-		snprintf(a->why, sizeof a->why, "the proxy answered with HTTP status %ld; see HTTPS_PROXY and NO_PROXY",
-		         of_proxy);
+		snprintf(a->why, sizeof a->why,
+		         "the proxy responded with HTTP status %ld; see HTTPS_PROXY and NO_PROXY", of_proxy);
 	else
 		snprintf(a->why, sizeof a->why, "%s",
 		         c->error[0] != '\0' && code != CURLE_SEND_FAIL_REWIND ? c->error : "no answer");

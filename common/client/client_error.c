@@ -34,7 +34,7 @@ static void read_error(int status, struct bytes body, const char *header, char t
 	free(code);
 	free(text);
 	if (type[0] == '\0' && message[0] == '\0')
-		snprintf(message, CLIENT_MESSAGE_MAX, "the server answered with HTTP status %d and an unreadable body",
+		snprintf(message, CLIENT_MESSAGE_MAX, "the server responded with HTTP status %d and an unreadable body",
 		         status);
 }
 

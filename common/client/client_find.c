@@ -205,8 +205,8 @@ static int use_aws(struct find *f)
 	if (f->p->region == NULL)
 		f->p->region = configured_region(f);
 	if (f->p->region == NULL) {
-		log_err("the profile %s has neither endpoint_url nor region; specify an endpoint, a home, or an AWS "
-		        "region",
+		log_err("cannot tell which server to use: the profile %s sets neither endpoint_url nor region; specify "
+		        "an endpoint, a home, or an AWS region",
 		        f->config.profile);
 		return DDB_EXIT_USAGE;
 	}
@@ -518,7 +518,7 @@ static int load_key(const struct find *f)
 	if (f->p->doubt != NULL)
 		log_info("note: %s", f->p->doubt);
 	if (result == PROVIDER_REFUSED && f->way == BY_REGION && f->profile == NULL && !f->o.named_only) {
-		log_err("there is no cluster in ~/.ddb either; to use ddb instead of AWS, create one with `ddb up`");
+		log_err("~/.ddb has no cluster, so AWS was assumed; to use ddb instead, create one with `ddb up`");
 		home_installed_mention(NULL);
 	}
 	return result == PROVIDER_UNAVAILABLE ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_REFUSED;
@@ -547,8 +547,8 @@ static int check_account(const struct find *f)
 	if (!f->o.named_only || f->profile != NULL || !is_aws(f) || cred_is_in_env(NULL) || named == NULL ||
 	    strcmp(named, "default") == 0)
 		return 0;
-	log_err("the environment or a global option names the profile %s, which is not used here; give each server its "
-	        "own profile, as with --from-profile or --to-profile, or unset AWS_PROFILE and AWS_DEFAULT_PROFILE",
+	log_err("this command ignores the profile %s from the environment or a global option; name each server's "
+	        "profile, as with --from-profile or --to-profile, or unset AWS_PROFILE and AWS_DEFAULT_PROFILE",
 	        named);
 	return DDB_EXIT_USAGE;
 }

@@ -244,7 +244,7 @@ static int receive(struct client_http *h, uint64_t deadline_ms, struct client_ht
 			continue;
 		if (n < 0) {
 			snprintf(a->why, sizeof a->why, "%s",
-			         errno == ETIMEDOUT ? "no answer in time" : strerror(errno));
+			         errno == ETIMEDOUT ? "no response in time" : strerror(errno));
 			return -1;
 		}
 		if (n == 0) {
@@ -257,7 +257,7 @@ static int receive(struct client_http *h, uint64_t deadline_ms, struct client_ht
 		e = llhttp_execute(&h->parser, (const char *)h->in, (size_t)n);
 		if (e != HPE_OK && !(e == HPE_PAUSED && h->done)) {
 			snprintf(a->why, sizeof a->why, "%s",
-			         a->body.over ? "the answer is too large" : "the answer is not HTTP");
+			         a->body.over ? "the response is too large" : "the response is not HTTP");
 			return -1;
 		}
 	}

@@ -148,7 +148,7 @@ static bool read_file(const char *path, struct buf *text, struct buf *why)
 	bool found = stat(path, &st) == 0;
 
 	if (found && !S_ISREG(st.st_mode))
-		buf_str(why, "is no regular file");
+		buf_str(why, "is not a regular file");
 	else if (found && !secret_is_private(&st, reason))
 		buf_fmt(why, "is not used: %s", reason);
 	else if (!found || file_read_text(path, text) != 0)
@@ -260,7 +260,7 @@ static bool load_now(const struct host_keys_source *s, uint64_t key, struct buf 
 	if (fetched && !ok) {
 		f.key = key;
 		host_keys_name_source(s, &f.why);
-		buf_str(&f.why, " lacks that key");
+		buf_str(&f.why, " does not contain that key");
 	}
 	if (!ok)
 		buf_bytes(why, buf_view(&f.why));
@@ -376,7 +376,7 @@ static bool load_for(const char *path, const struct host_keys_source *s, uint64_
 	bool ok = keyring_has(key) || load(s, key, &reason);
 
 	if (!ok)
-		buf_fmt(why, "%s is encrypted with the key " KEYRING_ID ", but %.*s; put the key back, and try again",
+		buf_fmt(why, "%s is encrypted with the key " KEYRING_ID ", but %.*s; restore the key, and try again",
 		        path, key, BYTES_ARG(reason));
 	buf_fini(&reason);
 	return ok;
@@ -416,7 +416,7 @@ static bool load_from_home(const char *path, uint64_t key, struct buf *why)
 		        path, key, home);
 	else if (found == 0)
 		buf_fmt(why,
-		        "%s is encrypted with the key " KEYRING_ID ", and lies in no home; set " HOST_KEYS_ENV
+		        "%s is encrypted with the key " KEYRING_ID ", and is not inside a home; set " HOST_KEYS_ENV
 		        " to the file that has this key",
 		        path, key);
 	host_keys_source_fini(&s);

@@ -78,7 +78,7 @@ static void say_damaged(const char *path, struct bytes raw, struct buf *why)
 		        "output of `ddb encrypt cat`",
 		        path, sound);
 	else
-		buf_fmt(why, "%s is encrypted, and was damaged or edited; put back a copy of it", path);
+		buf_fmt(why, "%s is encrypted, and was damaged or edited; restore it from a copy", path);
 }
 
 bool sealed_file_open(const char *path, struct buf *raw, struct buf *why)
@@ -104,7 +104,7 @@ bool sealed_file_open(const char *path, struct buf *raw, struct buf *why)
 		raw->n = sealed.n - CIPHER_TAG_BYTES;
 		memmove(raw->p, raw->p + TEXT_AT, raw->n);
 	} else if (c != NULL) {
-		buf_fmt(why, "%s has a sound checksum, but its key does not open it; put back a copy of it", path);
+		buf_fmt(why, "%s has a valid checksum, but its key does not decrypt it; restore it from a copy", path);
 	}
 	cipher_free(c);
 	if (!ok)

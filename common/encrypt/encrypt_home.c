@@ -38,13 +38,13 @@ static bool has_key(const char *home, const struct encrypt_source *s, uint64_t k
 	buf_fmt(why, "%s is encrypted with the key " KEYRING_ID ", but ", user, key);
 	if (s->keys.n == 0) {
 		buf_fmt(why,
-		        "%s/" HOST_KEYS_FILE " is missing; `ddb up --encryption-key FILE` or --encryption-key-command "
-		        "puts it back",
+		        "%s/" HOST_KEYS_FILE
+		        " is missing; restore it with `ddb up --encryption-key FILE` or --encryption-key-command",
 		        home);
 		return false;
 	}
 	host_keys_name_source(&s->at, why);
-	buf_str(why, " lacks that key; add its line there, or name the right key file or command");
+	buf_str(why, " does not contain that key; add its line there, or name the right key file or command");
 	return false;
 }
 
@@ -110,8 +110,9 @@ static bool fetch(const char *home, struct encrypt_source *s, struct buf *why)
 		return true;
 	if (!given)
 		buf_fmt(why,
-		        "; %s is encrypted with the key " KEYRING_ID ", so mend that, or name the key's new place with "
-		        "`ddb up --encryption-key` or `ddb encrypt on --key-file`",
+		        "; %s is encrypted with the key " KEYRING_ID
+		        ", so fix that, or give the key's new location with `ddb up --encryption-key` or `ddb encrypt "
+		        "on --key-file`",
 		        home, s->at.key);
 	return false;
 }

@@ -211,7 +211,8 @@ static bool describe_next(struct source *s, const char *arn, struct client_strea
 		return true;
 	}
 	s->code = DDB_EXIT_UNAVAILABLE;
-	snprintf(s->why, sizeof s->why, "DescribeStream: the server keeps refusing the shards that it has just listed");
+	snprintf(s->why, sizeof s->why,
+	         "DescribeStream: the server keeps rejecting the shards that it has just listed");
 	return false;
 }
 

@@ -8,12 +8,12 @@
 #include "home/siblings.h"
 #include "os/endpoint.h"
 
-#define NOT_LISTED                                                                                                \
-	"the host's key is not in the cluster file; that passes if the host has just joined, but a removed host " \
-	"needs an empty home and `ddb join`"
+#define NOT_LISTED                                                                                                 \
+	"the host's key is not in the cluster file; this is temporary if the host has just joined, but a removed " \
+	"host needs an empty home and `ddb join`"
 #define NOT_THERE "the host that answers has another address in the cluster file; check the addresses and DNS names"
-#define NOT_ITS_NODE                                                                                                 \
-	"the cluster file does not have this node on this host; that passes if the node has just been added, but a " \
+#define NOT_ITS_NODE                                                                                                  \
+	"the cluster file does not have this node on this host; this is temporary if the node was just added, but a " \
 	"removed node must be stopped"
 
 /* Hosts may share an address for a while: one that has lost its disk, and its successor. */

@@ -169,7 +169,7 @@ const struct cluster_node *cluster_node(const struct cluster *c, const char *nam
 
 /* --- hosts */
 
-static_assert(CLUSTER_KEY_BYTES == CERT_HASH_BYTES, "a host's line has the hash of its key");
+static_assert(CLUSTER_KEY_BYTES == CERT_HASH_BYTES, "a host's line must include the hash of its key");
 
 const char *cluster_add_host(struct cluster *c, const char *name, const char *addr,
                              const uint8_t key[CLUSTER_KEY_BYTES])

@@ -97,9 +97,9 @@ static const char *parse_node(struct parse *p)
 	const struct bytes *w = p->word;
 
 	if (p->words != 9 || !bytes_is(w[3], "zone") || !bytes_is(w[5], "addr") || !bytes_is(w[7], "incarnation"))
-		return "not of the form node NUMBER NAME zone ZONE addr ADDR incarnation N";
+		return "expected node NUMBER NAME zone ZONE addr ADDR incarnation N";
 	if (!get_number(w[1], &node.number) || !get_number(w[8], &node.incarnation))
-		return "number and incarnation are numbers from 1 on";
+		return "NUMBER and incarnation must be positive integers";
 	if (!cluster_impl_is_name(w[2]) || !cluster_impl_is_name(w[4]))
 		return "a name has 1 to 64 letters, digits and . - _";
 	if (!cluster_impl_is_addr(w[6]))
@@ -311,8 +311,8 @@ static const char *parse_line(struct parse *p)
 		return parse_archive(p);
 	if (bytes_is(verb, "peer"))
 		return parse_peer(p);
-	return "a line begins with format, cluster, region, account, isolate, host, node, memds, autoadmin, router, "
-	       "gac, archive or peer, and then a blank";
+	return "a line must begin with format, cluster, region, account, isolate, host, node, memds, autoadmin, "
+	       "router, gac, archive or peer, and then a blank";
 }
 
 /* Such a line may have a path with blanks, in double quotes. */

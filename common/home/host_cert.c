@@ -159,7 +159,7 @@ bool host_cert_for_clients(const char *home, const struct cluster *c, const char
 	bool ok = addr != NULL && cert_name_ok(addr);
 
 	if (!ok)
-		buf_str(&why, "this host's certificate does not say its address");
+		buf_str(&why, "this host's certificate does not contain its address");
 	ok = ok && get(home, HOST_CERT_AUTHORITY, &ca) && get(home, HOST_CERT_AUTHORITY_KEY, &ca_key) &&
 	     cert_issue(buf_view(&ca), buf_view(&ca_key), c->id, &host, HOST_CERT_DAYS, pem, &why);
 	if (why.n > 0)

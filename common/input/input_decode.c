@@ -116,7 +116,7 @@ static const struct {
 	const char *what;
 } foreign[] = {
 	{ BYTES_LIT("PK\x03\x04"),
-	  "an Excel workbook or a ZIP archive: save the sheet as CSV UTF-8, or unzip the file first" },
+	  "this is an Excel workbook or a ZIP archive: save the sheet as CSV UTF-8, or unzip the file first" },
 	{ BYTES_LIT("\xd0\xcf\x11\xe0"), "an old Excel workbook: save the sheet as CSV" },
 	{ BYTES_LIT("\xfd"
 	            "7zXZ"),
@@ -339,12 +339,12 @@ static enum input_decode_result convert(struct input_decode *d, struct buf *out)
 	size_t rc;
 
 	if (room == NULL)
-		return fail(d, "a text that grows too much when it is converted");
+		return fail(d, "the text grows too much when it is converted to UTF-8");
 	rc = iconv(d->converter, &in, &left, &room, &room_n);
 	out->n = (size_t)((uint8_t *)room - out->p);
 	buf_drop(&d->plain, d->plain.n - left);
 	if (rc == (size_t)-1 && errno == EILSEQ && out->n == before)
-		return fail(d, d->encoding != NULL ? "bytes that are not of the encoding that --encoding names"
+		return fail(d, d->encoding != NULL ? "the input is not valid in the encoding given by --encoding"
 		                                   : "invalid UTF-16 in a file that begins as UTF-16");
 	return INPUT_DECODE_MORE;
 }
@@ -414,6 +414,6 @@ bool input_decode_blame(struct bytes text, size_t *at, char message[INPUT_DECODE
 		snprintf(message, INPUT_DECODE_MESSAGE_MAX,
 		         "not UTF-8 but perhaps Windows-1252: --encoding %s reads it", guess);
 	else
-		snprintf(message, INPUT_DECODE_MESSAGE_MAX, "not UTF-8: --encoding says what it is");
+		snprintf(message, INPUT_DECODE_MESSAGE_MAX, "not UTF-8: specify the encoding with --encoding");
 	return true;
 }

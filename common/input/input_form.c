@@ -91,7 +91,7 @@ static void record_member(struct seen *s, struct bytes name, enum look what, con
 	if (what == LOOK_OBJECT && bytes_listed(name, around))
 		s->inside = name;
 	if (what == LOOK_OBJECT && bytes_is(name, "DeleteRequest"))
-		s->refuse = "a DeleteRequest: items are only written here, see ddb del";
+		s->refuse = "a DeleteRequest cannot be loaded; use ddb del to delete items";
 	if ((what == LOOK_OBJECT || what == LOOK_TYPED) && bytes_is(name, "NewImage"))
 		s->refuse = "a line of an incremental export, which has changes, not items: export the whole table";
 }
@@ -130,7 +130,7 @@ static struct input_form decide(const struct seen *s, const struct input_form_hi
 		return around(bytes_str(hints->table));
 	if (s->objects_lists == 1)
 		return around(s->first);
-	return none("lists for several tables, none of them with the name of this one");
+	return none("the input has lists for several tables, but none for this table");
 }
 
 struct input_form input_form_of(struct json_read *r, struct bytes object, const struct input_form_hints *hints)

@@ -240,7 +240,7 @@ static enum input_json_result refuse_long(struct input_json *j)
 		passed += part.n;
 	} while (!over && passed <= INPUT_JSON_PASS_BYTES_MAX && input_window_more(w));
 	if (!over && w->state == INPUT_DECODE_MORE)
-		input_window_give_up(w, "what begins in line %" PRIu64 " has no end within %zu MB", j->line,
+		input_window_give_up(w, "the value that begins in line %" PRIu64 " has no end within %zu MB", j->line,
 		                     INPUT_JSON_PASS_BYTES_MAX >> 20);
 	snprintf(j->message, sizeof j->message, "more than %zu MB", w->max >> 20);
 	j->text = BYTES_LIT("(a line of more than 16 MB)");
@@ -266,7 +266,7 @@ static enum input_json_result refuse_open(struct input_json *j)
 {
 	j->where = j->line = j->frames[j->depth - 1].line;
 	j->text = BYTES_NONE;
-	snprintf(j->message, sizeof j->message, "what begins here has no end; the input may be cut off");
+	snprintf(j->message, sizeof j->message, "the value that begins here has no end; the input may be cut off");
 	leave(j);
 	return INPUT_JSON_REFUSED;
 }

@@ -33,7 +33,7 @@ static bool await(struct join_link *l, short events, uint64_t end_ms)
 	for (uint64_t now; (now = clock_ms()) < end_ms;)
 		if (poll(&p, 1, (int)(end_ms - now)) > 0)
 			return true;
-	return fail(l, "it does not answer");
+	return fail(l, "it does not respond");
 }
 
 static bool flush(struct join_link *l, uint64_t end_ms)
@@ -87,7 +87,7 @@ static bool shake_hands(struct join_link *l, uint64_t end_ms)
 {
 	if (!fill(l, 0, end_ms))
 		return false;
-	return (tls_peer(l->tls) != NULL && cert_hash_of(tls_peer(l->tls), l->peer)) || fail(l, "it shows no key");
+	return (tls_peer(l->tls) != NULL && cert_hash_of(tls_peer(l->tls), l->peer)) || fail(l, "it presented no key");
 }
 
 /* --- connections */

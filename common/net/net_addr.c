@@ -70,7 +70,7 @@ static int resolve(struct net_addr *a, const char *host)
 		return fail(a, gai_strerror(rc));
 	set_port(&a->sock, a->port);
 	if (a->host == NULL && !is_loopback(a))
-		return fail(a, "not a loopback address; other hosts need tls:HOST:PORT");
+		return fail(a, "tcp: allows only loopback addresses; use tls:HOST:PORT for other hosts");
 	return 0;
 }
 
@@ -86,7 +86,7 @@ static int init_host(struct net_addr *a, bool tls, bool lazily)
 	    !bytes_u64((struct bytes){ (const uint8_t *)colon + 1, digits }, UINT16_MAX, &port))
 		return fail(a, tls ? "not of the form tls:HOST:PORT" : "not of the form tcp:HOST:PORT");
 	if (colon[1 + digits] == '/' && (a->sibling = endpoint_parse_tls(a->text, &(struct endpoint){ 0 })) == 0) {
-		log_err("%s: the process number after PORT/ must be 2 to %d", a->text, ENDPOINT_SIBLINGS_MAX);
+		log_err("%s: in tls:HOST:PORT/N, N must be a number from 2 to %d", a->text, ENDPOINT_SIBLINGS_MAX);
 		return -1;
 	}
 	if (from[0] == '[' && from[n - 1] == ']') {

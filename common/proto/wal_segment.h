@@ -108,7 +108,7 @@ void wal_segment_seal(struct cipher *c, struct wal_segment_record *r, uint8_t *b
 /* Opens a body in place; the plain text is shorter by the tag.  False: say WAL_SEGMENT_ALTERED. */
 bool wal_segment_unseal(struct cipher *c, const struct wal_segment_record *r, uint8_t *body);
 #define WAL_SEGMENT_ALTERED \
-	"the record has sound checksums, but does not decrypt; see A FILE THAT DOES NOT DECRYPT in ddb-encryption(7)"
+	"the record has valid checksums, but does not decrypt; see A FILE THAT DOES NOT DECRYPT in ddb-encryption(7)"
 
 /*
  * A walk over the image of one segment in memory.

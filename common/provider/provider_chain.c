@@ -214,7 +214,7 @@ static enum provider_result refuse_loop(struct search *s, const char *again)
 
 	for (size_t i = 0; i < s->depth; i++)
 		buf_fmt(&names, "%.40s -> ", s->path[i]);
-	refuse(s, "source_profile leads in a circle, and to no key: %.*s%.40s", BYTES_ARG(names), again);
+	refuse(s, "source_profile forms a loop that has no key: %.*s%.40s", BYTES_ARG(names), again);
 	buf_fini(&names);
 	return PROVIDER_REFUSED;
 }

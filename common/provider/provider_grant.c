@@ -71,16 +71,16 @@ bool provider_grant_read(struct bytes text, enum provider_grant_form form, const
 
 	*out = (struct provider_grant){ .cred = NULL };
 	if (form == PROVIDER_GRANT_STS ? !s3_xml_read(text, on_value, field) : !read_json(text, field))
-		wrong = form == PROVIDER_GRANT_STS ? "the answer is not XML" : "the answer is not a JSON object";
+		wrong = form == PROVIDER_GRANT_STS ? "the response is not XML" : "the response is not a JSON object";
 	else if (form == PROVIDER_GRANT_PROCESS && !bytes_is(buf_view(&field[VERSION]), "1"))
-		wrong = "the answer must have \"Version\": 1";
+		wrong = "the response must have \"Version\": 1";
 	else if (field[ID].n == 0 || field[SECRET].n == 0)
-		wrong = "the answer has no AccessKeyId or no SecretAccessKey";
+		wrong = "the response has no AccessKeyId or no SecretAccessKey";
 	else if (!read_time(&field[EXPIRATION], &out->expires_us))
-		wrong = "the answer's Expiration is not a time like 2026-12-23T16:00:00Z";
+		wrong = "the response's Expiration is not a time like 2026-12-23T16:00:00Z";
 	else if ((out->cred = cred_of((struct cred_key){ bytes_str(from), buf_view(&field[ID]),
 	                                                 buf_view(&field[SECRET]), buf_view(&field[TOKEN]) })) == NULL)
-		wrong = "the answer's key, secret or token is too long or has blanks";
+		wrong = "the response's key, secret or token is too long or has blanks";
 	if (wrong != NULL)
 		snprintf(error, CRED_ERROR_MAX, "%.200s: %s", from, wrong);
 	for (size_t i = 0; i < FIELDS; i++)

@@ -139,6 +139,6 @@ enum provider_result provider_http_read_token(struct provider_http *h, const cha
 	if (rc != 0)
 		return provider_http_fail(h, PROVIDER_REFUSED, "%.300s: %s", path, strerror(errno));
 	if (!provider_http_make_line(&h->token))
-		return provider_http_fail(h, PROVIDER_REFUSED, "%.300s: a token is one line of text", path);
+		return provider_http_fail(h, PROVIDER_REFUSED, "%.300s: the token must be one line of text", path);
 	return PROVIDER_OK;
 }

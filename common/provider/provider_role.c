@@ -62,7 +62,7 @@ static enum provider_result read_containers_token(struct provider_http *a)
 	return provider_http_make_line(&a->token)
 	               ? PROVIDER_OK
 	               : provider_http_fail(a, PROVIDER_REFUSED,
-	                                    "AWS_CONTAINER_AUTHORIZATION_TOKEN: a token is one line of text");
+	                                    "AWS_CONTAINER_AUTHORIZATION_TOKEN: the token must be one line of text");
 }
 
 static enum provider_result container(struct provider_http *a)

@@ -147,7 +147,7 @@ static bool add_line(struct settings_list *l, struct bytes name, struct bytes va
 	if (ok && strcmp(key, VERSION) != 0) {
 		settings_list_set(l, key, (const char *)text.p);
 	} else if (ok && !opt_u64((const char *)text.p, &l->version)) {
-		buf_str(why, "the version is no number");
+		buf_str(why, "the version is not a number");
 		ok = false;
 	}
 	text_forget(&text);

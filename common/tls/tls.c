@@ -27,7 +27,7 @@
 #define RECORD_BYTES 16384
 #define KEY_RECORDS_MAX (1u << 23) /* under one key; RFC 8446, 5.5 allows AES-GCM three times as many */
 #define SOON_S (30 * 86400)        /* warn of a certificate that expires within this time */
-#define MAKE_IT "; `ddb cert host` makes it (ddb-cert(1))"
+#define MAKE_IT "; create it with `ddb cert host`; see ddb-cert(1)"
 
 struct tls_ctx {
 	SSL_CTX *ssl;
@@ -95,7 +95,7 @@ static bool read_password(const char *path, struct password *p)
 	if (f == NULL || ferror(f))
 		log_err("%s: %m", path);
 	else if (!ok)
-		log_err("%s: the file has no password", path);
+		log_err("%s: the password file is empty", path);
 	if (f != NULL)
 		fclose(f);
 	p->n = ok ? strcspn(p->text, "\r\n") : 0;
@@ -180,7 +180,7 @@ static int on_verdict(int ok, X509_STORE_CTX *s)
 		break;
 	case X509_V_ERR_CERT_NOT_YET_VALID:
 		format_date(X509_get0_notBefore(x), date, sizeof date);
-		snprintf(t->why, sizeof t->why, "its certificate is not valid before %s: is a clock wrong?", date);
+		snprintf(t->why, sizeof t->why, "its certificate is not valid until %s; check both clocks", date);
 		break;
 	case X509_V_ERR_HOSTNAME_MISMATCH:
 	case X509_V_ERR_IP_ADDRESS_MISMATCH:
@@ -193,7 +193,7 @@ static int on_verdict(int ok, X509_STORE_CTX *s)
 	case X509_V_ERR_CERT_SIGNATURE_FAILURE:
 		t->foreign = true;
 		snprintf(t->why, sizeof t->why,
-		         "its certificate is of another cluster: this one's authority has not issued it");
+		         "its certificate belongs to another cluster: this cluster's authority did not issue it");
 		break;
 	default:
 		snprintf(t->why, sizeof t->why, "its certificate: %s", X509_verify_cert_error_string(error));
@@ -352,7 +352,7 @@ bool tls_ctx_replace(struct tls_ctx *c, struct bytes pem)
 	SSL_CTX *ssl = new_https();
 
 	if (!use_certificates(ssl, pem) || !use_key(ssl, pem)) {
-		log_err("the certificate for HTTPS: %s", reason());
+		log_err("cannot use the certificate or key for HTTPS: %s", reason());
 		SSL_CTX_free(ssl);
 		return false;
 	}
@@ -409,7 +409,7 @@ struct tls_ctx *tls_ctx_by_key(const char *own)
 	SSL_CTX_set_cert_verify_callback(c->ssl, accept_any, NULL);
 	ok = read_own(own, &pem, "");
 	if (ok && !(use_key(c->ssl, buf_view(&pem)) && use_own_signature(c->ssl))) {
-		log_err("%s: no private key can be read from it: %s", own, reason());
+		log_err("%s: cannot read a private key from this file: %s", own, reason());
 		ok = false;
 	}
 	text_forget(&pem);
@@ -502,13 +502,13 @@ static const char *error_text(unsigned long e)
 {
 	switch (ERR_GET_REASON(e)) {
 	case SSL_AD_REASON_OFFSET + SSL_AD_CERTIFICATE_EXPIRED:
-		return "it refuses this side's certificate, which has expired";
+		return "it rejects this host's certificate, which has expired";
 	case SSL_AD_REASON_OFFSET + SSL_AD_UNKNOWN_CA:
-		return "it refuses this side's certificate, which is of another cluster";
+		return "it rejects this host's certificate, which belongs to another cluster";
 	case SSL_AD_REASON_OFFSET + SSL_AD_BAD_CERTIFICATE:
-		return "it refuses this side's certificate, which is for another host or not valid yet";
+		return "it rejects this host's certificate, which is for another host or not valid yet";
 	case SSL_AD_REASON_OFFSET + SSL_AD_CERTIFICATE_REQUIRED:
-		return "it wants a certificate";
+		return "it requires a client certificate";
 	case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
 		return "it has no certificate";
 	}

@@ -120,7 +120,7 @@ def small_round(rng, number):
     read = rng.choice([['query', 'source', 'k'], ['scan', 'source'], ['scan', 'source', '--segments', '3']])
     check_lossless([*read, '--csv=typed'], before)
     plain, option = rng.choice([(read, '--typed'), (['sql', 'SELECT * FROM source'], '--typed'),
-                                (['dump', 'source', '--plain'], 'without --plain')])
+                                (['dump', 'source', '--plain'], 'omit --plain')])
     check_lossy(plain, before, option)
     for form in '--csv', '--csv=raw', '--tsv':
         check_lossy([*read, form], before, '--csv=typed', refusals=(2, 10))

@@ -37,7 +37,7 @@ pageTest("a killed node appears, and goes when it heals", async (tab) => {
     await tab.sees(/Problem.*node.b/, tab.alert);
     await tab.sees(/Down .*\D0 leaders/, nodeBox(tab, "b"));
     await tab.sees("Up", nodeBox(tab, "a"));
-    await tab.sees("node b does not answer", tab.region("Last events"));
+    await tab.sees("node b does not respond", tab.region("Last events"));
     await assert.rejects(tab.runCommand(), { stdout: /node.b/ });
   } finally {
     kill(supervisor, "SIGCONT");
@@ -45,10 +45,10 @@ pageTest("a killed node appears, and goes when it heals", async (tab) => {
   await tab.sees("Healthy");
   await tab.sees("Up", nodeBox(tab, "b"));
   await tab.click("All events");
-  await tab.fill({ Filter: "node b answers again" });
-  await tab.sees(/Event [\d: -]+ back node b answers again/, tab.main);
+  await tab.fill({ Filter: "node b responds again" });
+  await tab.sees(/Event [\d: -]+ back node b responds again/, tab.main);
   const events = tab.start(await tab.command());
-  await eventually(() => assert.match(events.lines.join(), /node b answers again/));
+  await eventually(() => assert.match(events.lines.join(), /node b responds again/));
 });
 
 pageTest("a cluster that is down is not called healthy, and the views go on when it is back", async (tab) => {
@@ -58,8 +58,7 @@ pageTest("a cluster that is down is not called healthy, and the views go on when
     await tab.open(path);
     await tab.sees(working);
     await ddb("down");
-    // The list of events may still say "node b does not answer", from the previous test.
-    await tab.sees(/is stopped|not running|(?<!away node . does )not answer|no cluster|cannot (connect|reach)|Connection refused|interrupted/i, tab.main);
+    await tab.sees(/is stopped|not running|not answer|no cluster|cannot (connect|reach)|Connection refused|interrupted/i, tab.main);
     assert.doesNotMatch(await tab.main.innerText(), /Healthy/);
     await ddb("up", "-d", "--port", DDB_PORT);
     await eventually(async () => {

@@ -170,7 +170,7 @@ static int create(void *job)
 	struct job *j = job;
 
 	if (j->kind == ACCESS_ROLE && !names_trust(&j->given))
-		opt_fail(j->line.usage, "say who may assume the role: --trust USER, or --trust-policy FILE");
+		opt_fail(j->line.usage, "specify who may assume the role with --trust USER or --trust-policy FILE");
 	return change(j, plan_create);
 }
 

@@ -194,7 +194,7 @@ const char *holder_opts_difference(const struct access_record *a, const struct a
 	if (a->kind == ACCESS_ROLE && !document_equal(IAM_POLICY_TRUST, a->trust, b->trust))
 		return "another trust policy";
 	if (a->session_s != b->session_s)
-		return "another longest session";
+		return "a different maximum session duration";
 	return bytes_eq(a->id, b->id) ? NULL : "another unique id";
 }
 

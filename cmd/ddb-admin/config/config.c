@@ -131,7 +131,7 @@ static char *note_of(const struct row *r)
 		return mem_fmt("%s; %s still has %s", r->info->restart ? "waits for a restart" : "is on its way",
 		               r->behind->name, r->running != NULL ? r->running : "the default");
 	if (r->flag != NULL && r->stored != NULL && strcmp(r->flag, r->stored) != 0)
-		return mem_fmt("the flag --%s wins over the stored %s until a restart without it", r->name, r->stored);
+		return mem_fmt("the flag --%s overrides the stored %s until a restart without it", r->name, r->stored);
 	return r->derived != NULL ? mem_fmt("%s %s", r->derived, applies_to(r->info)) : NULL;
 }
 

@@ -71,7 +71,7 @@ static size_t count_lacking(const struct reports *all, uint64_t ours, bool say)
 	size_t n = 0;
 
 	for (const struct msg_settings_report *r = all->v; r < all->v + all->n; r++) {
-		struct bytes why = r->problem.n > 0 ? r->problem : BYTES_LIT("it has not taken the change yet");
+		struct bytes why = r->problem.n > 0 ? r->problem : BYTES_LIT("it has not applied the change yet");
 
 		if ((r->stamp == ours || r->stamp == all->stamp) &&
 		    (r->problem.n == 0 || r->flags & SETTINGS_FLAG_WINS))

@@ -80,7 +80,7 @@ static int tell(const struct target *t, const char *dir, enum handover_answer a,
 
 	if (a == HANDOVER_DONE) {
 		buf_clear(why);
-		buf_fmt(why, "%s goes on with the programs in %s\n", t->name, dir);
+		buf_fmt(why, "%s now runs the programs in %s\n", t->name, dir);
 		out_write(buf_view(why));
 	} else if (a == HANDOVER_NOBODY && !t->all) {
 		log_warn("the supervisor is of an earlier version, which cannot be replaced while it runs; run `ddb "

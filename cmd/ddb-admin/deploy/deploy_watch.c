@@ -158,7 +158,7 @@ static void print_result(const struct watching *g, enum latency_verdict v, const
 
 	buf_fmt(&line, "%s: %.0f requests, %.0f failed; ", g->process, s->requests, s->failed);
 	if (v == LATENCY_UNKNOWN)
-		buf_str(&line, "too few requests of each kind to compare their latency with that before");
+		buf_str(&line, "too few requests of each kind to compare latency before and after");
 	else
 		buf_bytes(&line, why);
 	buf_str(&line, "\n");

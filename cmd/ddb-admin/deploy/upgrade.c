@@ -85,7 +85,7 @@ static int show_text(const struct upgrade *j)
 	report_end_in(&r, &out);
 	for (const struct levels_process *p = j->levels.process; p < j->levels.process + j->levels.n; p++)
 		if (p->level == 0)
-			buf_fmt(&out, "%s is down or does not answer, so it cannot be checked.\n", p->name);
+			buf_fmt(&out, "%s is down or does not respond, so it cannot be checked.\n", p->name);
 	for (size_t i = 0; i < j->levels.supervisors_n; i++)
 		if (stays_behind(&j->levels.supervisor[i]))
 			buf_fmt(&out, "The %s " STAYS_BEHIND ".\n", j->levels.supervisor[i].name, FORMAT_LEVEL_LAST);

@@ -168,7 +168,7 @@ static int tell_begun(const struct job *j)
 
 	buf_fmt(&out,
 	        "New files are encrypted with the key " KEYRING_ID
-	        ".  The nodes rewrite the others; `ddb encrypt status` shows how far they are.\n",
+	        ".  The nodes rewrite the others; `ddb encrypt status` shows their progress.\n",
 	        j->source.at.key);
 	return print(&out);
 }

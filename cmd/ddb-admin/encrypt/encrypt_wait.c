@@ -37,14 +37,14 @@ static bool has_taken_key(const struct encrypt_census_host *h)
 static int say_not_taken(const struct encrypt_census_host *h)
 {
 	if (h->plain || h->writing.n > 0)
-		log_err("the nodes have not taken the key " KEYRING_ID
+		log_err("the nodes have not loaded the key " KEYRING_ID
 		        ", and %s/log/node-*.log says why; they must be able to read the key file, or to run the key "
 		        "command in their own environment; until then archiving may be stopped; fix that, and run `ddb "
 		        "encrypt on` again",
 		        h->key, h->home);
 	else
 		log_err("%s; see `ddb status`, and then run `ddb encrypt on` again",
-		        h->unknown != NULL ? h->unknown : "no node answers");
+		        h->unknown != NULL ? h->unknown : "no node responds");
 	return DDB_EXIT_INCOMPLETE;
 }
 
@@ -56,7 +56,7 @@ int encrypt_wait_for_key(const struct home_regions *regions)
 	int code;
 
 	while ((h = find_behind(&c, regions, has_taken_key)) != NULL && wait_more(&w))
-		log_progress("waiting for the nodes to take the key");
+		log_progress("waiting for the nodes to load the key");
 	log_progress("%s", "");
 	code = h != NULL ? say_not_taken(h) : 0;
 	encrypt_census_fini(&c);

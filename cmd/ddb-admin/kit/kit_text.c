@@ -112,7 +112,7 @@ static const char *take_key(struct buf *keys, struct bytes value)
 	uint8_t sum[sizeof(uint64_t)] = { 0 };
 
 	if (!key_list_add(keys, key))
-		return "has no key of 64 hexadecimal digits, or one key too many";
+		return "does not have a key of 64 hexadecimal digits, or has too many keys";
 	if (!bytes_hex(text_trim(value), sum, sizeof(uint32_t)) || load_be64(sum) >> 32 != checksum_of(key))
 		return "has a key that does not match the checksum after it; compare it with the original";
 	return NULL;

@@ -168,7 +168,7 @@ static int run(struct job *j)
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	if (r != RESULT_OK) {
-		log_err("the control plane does not answer; `ddb status` says what is down");
+		log_err("the control plane does not respond; `ddb status` says what is down");
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	while (j->follow && code == 0 && !signals_asked(&j->stop)) {
@@ -177,7 +177,7 @@ static int run(struct job *j)
 			break;
 		r = fetch_and_print(j, &code);
 		if (r != RESULT_OK && !silent)
-			log_warn("the control plane does not answer; still trying");
+			log_warn("the control plane does not respond; still trying");
 		silent = r != RESULT_OK;
 	}
 	return code;

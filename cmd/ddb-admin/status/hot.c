@@ -229,13 +229,13 @@ static int say_silent_routers(const struct hot_keys *s)
 		if (s->ask[i].answered)
 			code = 0;
 		else
-			log_warn("%s does not answer: its requests are missing here", s->ask[i].name);
+			log_warn("%s does not respond, so its requests are not counted", s->ask[i].name);
 	return code;
 }
 
 static int say_not_located(const struct hot_job *j, const char *table, enum result r)
 {
-	log_err("%s: %s", table, r == RESULT_NO_TABLE ? locate_why_missing(&j->cluster) : "ddb-memds does not answer");
+	log_err("%s: %s", table, r == RESULT_NO_TABLE ? locate_why_missing(&j->cluster) : "ddb-memds does not respond");
 	return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 }
 
@@ -271,7 +271,7 @@ static int find_index_rows(struct hot_job *j, const char *slash, char **rows)
 	} else if (x == NULL) {
 		log_err("%s: no such index; `ddb index %s` lists them", j->named, table);
 	} else if (x->local) {
-		log_err("%s: a local index counts for its table; run `ddb hot %s`", j->named, table);
+		log_err("%s: a local index is counted with its table; run `ddb hot %s`", j->named, table);
 	} else {
 		*rows = mem_copy(x->table.p, x->table.n);
 		code = 0;
@@ -395,7 +395,7 @@ static int run_hot(struct hot_job *j)
 		if (j->named != NULL)
 			log_info("%s: no recent requests", j->named);
 		else if (has_earlier_router(j))
-			log_info("a router is of an earlier version, so name a table");
+			log_info("a router runs an earlier version, so you must name a table");
 		else
 			log_info("no recent requests");
 		return 0;

@@ -42,8 +42,8 @@ static void ask_gac(struct limits_job *j)
 	if (j->known)
 		j->limits = limit_list_of(m.limits);
 	else if (j->cluster.gac.n > 0)
-		log_warn("ddb-gac does not answer: each router enforces provisioned capacity on its own, or not at all "
-		         "(--no-throttle, --any-key)");
+		log_warn("ddb-gac does not respond: each router enforces provisioned capacity on its own, or not at "
+		         "all (--no-throttle, --any-key)");
 	else if (home_memory_is(j->home))
 		log_warn("provisioned capacity is not enforced: this cluster was started with --any-key or "
 		         "--no-throttle");
@@ -163,7 +163,7 @@ static int show_limits(struct limits_job *j, const char *name, bool wanted)
 		return 0;
 	if (r != RESULT_OK) {
 		log_err("%s: %s", name,
-		        r == RESULT_NO_TABLE ? locate_why_missing(&j->cluster) : "ddb-memds does not answer");
+		        r == RESULT_NO_TABLE ? locate_why_missing(&j->cluster) : "ddb-memds does not respond");
 		return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
 	provisioned = location.table.billing == TABLE_PROVISIONED;
@@ -185,7 +185,7 @@ static int show_all(struct limits_job *j)
 
 	while (code == 0 && m.more) {
 		if (rpc_admin_ask(j->rpc, &j->cluster, admin_list(bytes_str(after)), &answer, &m) != RESULT_OK) {
-			log_err("the control plane does not answer");
+			log_err("the control plane does not respond");
 			code = DDB_EXIT_UNAVAILABLE;
 		}
 		for (struct cur c = cur_of(code == 0 ? m.body : BYTES_NONE); code == 0 && !c.bad && !cur_done(&c);) {

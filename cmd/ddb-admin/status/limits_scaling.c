@@ -112,7 +112,7 @@ int limits_scaling_read(struct limits_scaling *s, const char *table, uint64_t pa
 	sort_targets(s);
 	if (r == RESULT_OK || r == RESULT_UNKNOWN_VERB) /* an earlier version has no targets */
 		return 0;
-	log_warn("the control plane does not answer, so the settings of auto scaling are unknown");
+	log_warn("the control plane does not respond, so the settings of auto scaling are unknown");
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -159,7 +159,7 @@ int limits_scaling_set(struct limits_scaling *s, const struct scalable_key *k, c
 		log_err("the active autoadmin is of a version without auto scaling; upgrade all hosts");
 	else
 		log_err("the auto scaling of %s is not set: %.*s", k->write ? "writes" : "reads",
-		        BYTES_ARG(m.text.n > 0 ? m.text : BYTES_LIT("the control plane does not answer")));
+		        BYTES_ARG(m.text.n > 0 ? m.text : BYTES_LIT("the control plane does not respond")));
 	item_build_fini(&b);
 	buf_fini(&answer);
 	return r == RESULT_OK ? 0 : r == RESULT_INVALID || r == RESULT_LIMIT ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;

@@ -22,8 +22,8 @@ static int check_table(struct bulk_round *w, const char *name, enum result locat
 		return job_state_fail(w->r, DDB_EXIT_NEGATIVE, "DynamoDBResourceNotFoundException",
 		                      "table %.*s was deleted during the bulk put", BYTES_ARG(shown));
 	if (!found || !index_set_init(&w->indexes, w->to.table.definition))
-		return archive_error(w->r->a, DDB_EXIT_UNAVAILABLE, "table %s: the cluster does not say where it is",
-		                     name);
+		return archive_error(w->r->a, DDB_EXIT_UNAVAILABLE,
+		                     "table %s: cannot get its partitions from the cluster", name);
 	if (global_init(&g, w->to.table.definition) && global_is(&g))
 		return job_state_fail(w->r, DDB_EXIT_NEGATIVE, "ResourceInUseException",
 		                      "table %.*s has become a global table; write the other items with BatchWriteItem",

@@ -59,7 +59,8 @@ static int look_up(struct changes *c, struct bytes item, uint64_t *entry)
 	*entry = 0;
 	buf_clear(&c->key);
 	if (key_of_item(&c->key, c->hasher, &c->p->table.key, item, &wrong) != KEY_OK)
-		return archive_error(c->a, DDB_EXIT_NEGATIVE, "an archived item lacks the key of its table");
+		return archive_error(c->a, DDB_EXIT_NEGATIVE,
+		                     "an archived item is missing a key attribute of its table");
 	*entry = last_version_of(c->changed, buf_view(&c->key));
 	return 0;
 }
@@ -96,9 +97,8 @@ static int load_old(struct changes *c, uint64_t at, struct export_change *change
 	if (room == NULL || n < CIPHER_TAG_BYTES ||
 	    !cipher_open(c->cipher, cipher_nonce_at(at), (struct bytes){ head, sizeof head }, (struct bytes){ room, n },
 	                 room))
-		return archive_error(
-			c->a, DDB_EXIT_IO,
-			"a temporary file does not have what was written to it; check the disk of the home");
+		return archive_error(c->a, DDB_EXIT_IO,
+		                     "a temporary file was corrupt when it was read back; check the disk of the home");
 	change->time = load_u64(head);
 	change->old = (struct bytes){ room, n - CIPHER_TAG_BYTES };
 	return 0;

@@ -50,13 +50,13 @@ int legacy_copy_check(struct legacy_copy *c, uint64_t table, bool is_continuous)
 	if (code == DDB_EXIT_REFUSED)
 		sign = "its newest segments cannot be read, so only an earlier state can be recovered, if any";
 	else if (missing > 0)
-		sign = "its newest segments are missing, so it may lack writes from before the time that is listed";
+		sign = "its newest segments are missing, so some writes from before the listed time may be lost";
 	else if (is_longer)
-		sign = "its log goes on after the time that is listed, but the object that vouches for later times is "
-		       "missing; if this is a copy, copy the folder reach again";
+		sign = "its log continues past the listed time, but the object that confirms later times is missing; "
+		       "if this is a copy, copy the folder `reach` again";
 	else if (c->rounds > 1 && !c->ignores_intents && coverage_merge_intents(&i.coverage).common < i.coverage.time)
-		sign = "records of unfinished transactions keep it from its latest time.  This repository seems to "
-		       "keep deleted objects, so they are probably obsolete; --inexact ignores them";
+		sign = "records of unfinished transactions prevent a restore to its latest time.  This repository "
+		       "seems to keep deleted objects, so they are probably obsolete; --inexact ignores them";
 	if (sign != NULL)
 		log_err("table %s: %s", i.name, sign);
 	c->is_suspect |= sign != NULL;

@@ -221,7 +221,7 @@ static int explain_missing(const struct pitr *p, const struct replay *log)
 		if (log->plan.missing_slot == 0)
 			buf_str(&why, " has no snapshot that is old enough");
 		else
-			buf_fmt(&why, " has a gap, or lacks a segment, at slot %" PRIu64, log->plan.missing_slot);
+			buf_fmt(&why, " has a gap or a missing segment at slot %" PRIu64, log->plan.missing_slot);
 		buf_str(&why, "; see ddb-archive verify");
 	}
 	archive_error(log->a, DDB_EXIT_WINDOW, "table %.*s: %.*s", BYTES_ARG(p->table.name), BYTES_ARG(why));

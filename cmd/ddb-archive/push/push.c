@@ -188,7 +188,7 @@ static int locate_or_fail(struct archive *a, struct bytes table, uint64_t id, st
 		return archive_error(a, DDB_EXIT_NEGATIVE, "table %.*s: %s", BYTES_ARG(table),
 		                     id == 0 ? "no such table" : "it was deleted");
 	return r == RESULT_OK ? 0
-	                      : archive_error(a, DDB_EXIT_UNAVAILABLE, "table %.*s: the cluster does not answer",
+	                      : archive_error(a, DDB_EXIT_UNAVAILABLE, "table %.*s: the cluster does not respond",
 	                                      BYTES_ARG(table));
 }
 
@@ -345,11 +345,10 @@ int push_stage(struct archive *a, struct push *p)
 			w = wait_begin(SPLIT_MS, WAIT_CLUSTER);
 		parts = p->location.parts;
 		if (!rpc_retry(a->link, &w))
-			return archive_error(
-				a, DDB_EXIT_UNAVAILABLE,
-				"table %.*s: the routing map still lacks a split of one of its partitions; `ddb "
-				"status` shows whether autoadmin is active",
-				BYTES_ARG(p->location.table.name));
+			return archive_error(a, DDB_EXIT_UNAVAILABLE,
+			                     "table %.*s: the routing map does not yet show the split of one of its "
+			                     "partitions; `ddb status` shows whether autoadmin is active",
+			                     BYTES_ARG(p->location.table.name));
 	}
 	return code;
 }

@@ -57,7 +57,7 @@ const char *replicas_why(enum result r)
 {
 	switch (r) {
 	case RESULT_UNAVAILABLE:
-		return "no node answers";
+		return "no node responds";
 	case RESULT_CONFLICT:
 		return "a transaction remains undecided; `ddb status` shows whether the table #ledger has leaders";
 	default:
@@ -140,8 +140,8 @@ int replicas_read_elsewhere(const struct push_part *o, uint64_t from, struct buf
 	if (found || lost)
 		return found ? 0 : DDB_EXIT_NEGATIVE;
 	return archive_error(o->a, DDB_EXIT_UNAVAILABLE,
-	                     "table %.*s, partition %" PRIu64 ": the leader's log lacks slot %" PRIu64
-	                     ", and a replica that may have it does not answer",
+	                     "table %.*s, partition %" PRIu64 ": the leader's log is missing slot %" PRIu64
+	                     ", and a replica that may have it does not respond",
 	                     BYTES_ARG(o->p->location.table.name), o->at->group, from);
 }
 

@@ -266,8 +266,7 @@ static enum repo_result decrypt(struct repo *r, const char *name, bool is_whole,
 		                 name, key,
 		                 r->keys != NULL ? ", which the key file does not have"
 		                                 : ": the archive is encrypted, and there is no key file");
-	return result == ENCRYPT_OK ? REPO_OK
-	                            : repo_fail(r, REPO_DAMAGED, "%s is damaged, or belongs under another name", name);
+	return result == ENCRYPT_OK ? REPO_OK : repo_fail(r, REPO_DAMAGED, "%s is damaged, or was renamed", name);
 }
 
 enum repo_result repo_decrypt(struct repo *r, const char *name, struct bytes stored, struct buf *out)
@@ -358,11 +357,10 @@ void repo_assume_plain(struct repo *r)
 static enum repo_result allow_plain(struct repo *r)
 {
 	if (r->shared->plain_unless != NULL && access(r->shared->plain_unless, F_OK) == 0)
-		return repo_fail(
-			r, REPO_NO_KEY,
-			"this host encrypts, and %s is missing; put a copy of it back, or run `ddb-archive key` "
-			"if the archive has never had a key",
-			r->shared->key_file);
+		return repo_fail(r, REPO_NO_KEY,
+		                 "this host encrypts, and %s is missing; restore it from a copy, or run `ddb-archive "
+		                 "key` if the archive has never had a key",
+		                 r->shared->key_file);
 	return find_out(r, &r->shared->unencrypted, FOR_GOOD_MS, check_unencrypted);
 }
 

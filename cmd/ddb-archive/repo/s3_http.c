@@ -311,7 +311,7 @@ static enum repo_result classify_curl_error(struct s3_http *h, CURLcode code)
 	case CURLE_WRITE_ERROR:
 	case CURLE_OUT_OF_MEMORY:
 	case CURLE_URL_MALFORMAT:
-		return fail_request(h, REPO_FAILED, over ? "the answer is larger than expected" : why);
+		return fail_request(h, REPO_FAILED, over ? "the response is larger than expected" : why);
 	default:
 		return fail_request(h, REPO_UNAVAILABLE, why);
 	}
@@ -443,7 +443,7 @@ static enum repo_result classify_listing(struct s3_http *h, struct bytes list)
 	struct s3_xml_error e;
 
 	if (!s3_xml_error(list, &e))
-		return fail_request(h, REPO_UNAVAILABLE, "200, but the answer is not XML");
+		return fail_request(h, REPO_UNAVAILABLE, "200, but the response is not XML");
 	snprintf(why, sizeof why, "200, but %s: %s", e.code, e.message);
 	return e.code[0] != '\0' ? fail_request(h, REPO_UNAVAILABLE, why) : REPO_OK;
 }

@@ -35,7 +35,7 @@ static int describe(struct archive *own, const char *name, struct table *out)
 	buf_fini(&answer);
 	if (ok || r == RESULT_NO_TABLE)
 		return ok ? 0 : DDB_EXIT_NEGATIVE;
-	return archive_error(own, DDB_EXIT_UNAVAILABLE, "table %s: the cluster does not answer", name);
+	return archive_error(own, DDB_EXIT_UNAVAILABLE, "table %s: the cluster does not respond", name);
 }
 
 static struct predecessor_origin origin_of(uint64_t table, const struct archive *old, uint64_t from)

@@ -191,7 +191,7 @@ int rejoin_table(struct archive *a, const char *name, const struct table *t, boo
 	build_regional(&b, t->definition);
 	if (code == 0)
 		code = ask_admin(a, name, admin_update(t->name, item_build_view(&b)),
-		                 "lacks its tags, resource policy, recovery and protection");
+		                 "is missing its tags, resource policy, recovery and protection");
 	if (code == 0)
 		log_warn("table %s is global, so it was created empty, and is being filled from the other regions; "
 		         "see `ddb replica %s`",

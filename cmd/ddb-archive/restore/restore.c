@@ -165,11 +165,10 @@ static int check_whole(struct archive *a, const struct table *t, uint64_t time)
 	if (code != 0 || whole == time)
 		return code;
 	timestamp_print(&end, whole);
-	code = archive_error(
-		a, DDB_EXIT_WINDOW,
-		"table %.*s does not answer, and its archive may have only a part of a transaction after %.*s; restore "
-		"to that time",
-		BYTES_ARG(t->name), BYTES_ARG(end));
+	code = archive_error(a, DDB_EXIT_WINDOW,
+	                     "table %.*s does not respond, and its archive may have only a part of a transaction after "
+	                     "%.*s; restore to that time",
+	                     BYTES_ARG(t->name), BYTES_ARG(end));
 	buf_fini(&end);
 	return code;
 }
@@ -271,7 +270,7 @@ static int resume_locked(struct archive *a, const char *name, bool for_agent, co
 	if (found != RESULT_OK)
 		return archive_error(a, found == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE,
 		                     "table %s: %s", name,
-		                     found == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
+		                     found == RESULT_NO_TABLE ? "no such table" : "the cluster does not respond");
 	if (to.table.restoring)
 		code = give_up != NULL ? open_or_delete(a, name, &to.table, DDB_EXIT_NEGATIVE, give_up)
 		                       : fill_table(a, name, &to, for_agent);

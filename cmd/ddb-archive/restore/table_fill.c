@@ -161,7 +161,8 @@ int table_fill_item(struct table_fill *f, struct bytes item)
 
 	buf_clear(&f->key);
 	if (key_of_item(&f->key, f->hasher, &f->to->table.key, item, &wrong) != KEY_OK)
-		return archive_error(f->a, DDB_EXIT_NEGATIVE, "an archived item lacks the key of table %.*s",
+		return archive_error(f->a, DDB_EXIT_NEGATIVE,
+		                     "an archived item is missing a key attribute of table %.*s",
 		                     BYTES_ARG(f->to->table.name));
 	part = locate_key(f->to, buf_view(&f->key));
 	at = &f->open[part - f->to->part];

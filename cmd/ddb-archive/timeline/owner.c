@@ -177,7 +177,7 @@ enum repo_result owner_check_stopped(struct archive *a, const struct heartbeat *
 		return r;
 	return repo_fail(a->repo, REPO_REFUSED,
 	                 "another host or a clone has written to the archive %s since this home last ran; start the "
-	                 "cluster, which can tell whose it is",
+	                 "cluster to determine who owns it",
 	                 a->id);
 }
 

@@ -22,7 +22,7 @@ static int answered(const struct archive *a, enum result r)
 	if (r == RESULT_OK || r == RESULT_UNKNOWN_VERB)
 		return 0;
 	return archive_error(a, DDB_EXIT_UNAVAILABLE,
-	                     "autoadmin does not answer about the cluster's timeline (%s); see `ddb status`",
+	                     "cannot get the cluster's timeline from autoadmin (%s); see `ddb status`",
 	                     result_info(r)->name);
 }
 

@@ -91,7 +91,7 @@ int timeline_confirm(struct archive *a)
 	if (guard_has_diverged(a) || timeline_has_changed(a))
 		return archive_error(
 			a, DDB_EXIT_UNAVAILABLE,
-			"the archive %s has another history than this cluster; try again, or see `ddb status`", a->id);
+			"the archive %s does not match this cluster's history; try again, or see `ddb status`", a->id);
 	if (!guard_has_heartbeats(a))
 		return 0;
 	if (guard_is_stopped(a)) {
@@ -118,7 +118,8 @@ int timeline_leave(struct archive *a)
 static int no_catalogue(const struct archive *a, enum result r)
 {
 	return archive_error(a, DDB_EXIT_UNAVAILABLE,
-	                     "the timeline cannot be linked to its parent: autoadmin answers %s", result_info(r)->name);
+	                     "the timeline cannot be linked to its parent: autoadmin returned %s",
+	                     result_info(r)->name);
 }
 
 static bool is_unlinked(const struct archive *a, const struct claim *c)

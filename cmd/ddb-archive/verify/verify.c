@@ -22,7 +22,7 @@
 #include "verify/verdict.h"
 
 #define NEEDED_KEY "state/needs-%s" /* the cluster has listed backups of this predecessor */
-#define LACKS "the folder %s lacks %s, so backups and tables may be missing from it"
+#define LACKS "the folder %s is missing %s, so backups and tables may be missing from it"
 #define ATTEMPTS_MAX 10
 #define EVENTS_MAX 10 /* of one check */
 

@@ -263,7 +263,8 @@ static bool build_node_change(struct autoadmin *a, void *arg, struct catalogue_w
 	if (is_removal(w))
 		return build_remove(a, w, write);
 	if (w->verb == ADMIN_node_activate && w->n == 1 && w->node[0]->surplus)
-		return refuse_change(a, w, RESULT_IN_USE, "the setting nodes drains it; raise that on its host");
+		return refuse_change(a, w, RESULT_IN_USE,
+		                     "it is draining because the setting `nodes` was lowered; raise that on its host");
 	if (w->verb == MARK && w->node[0]->wanted == NODE_DRAINING)
 		return refuse_change(a, w, RESULT_OK, NULL); /* the operator has asked for that meanwhile */
 	if ((w->verb == ADMIN_node_drain || w->verb == ADMIN_node_drain_force) &&

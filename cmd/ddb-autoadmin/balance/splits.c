@@ -322,7 +322,7 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
 	s->asked = false;
 	s->ask_at = a->now + ASK_MS;
 	if (outcome != CORE_ANSWERED || !get_answer(type, body, &m)) {
-		set_result(s, RESULT_UNAVAILABLE, BYTES_LIT("its leader does not answer"));
+		set_result(s, RESULT_UNAVAILABLE, BYTES_LIT("its leader does not respond"));
 		return;
 	}
 	if (m.result == RESULT_FENCED)
@@ -334,7 +334,7 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
 	if (m.result == RESULT_OK && !is_upper_part(a, s, m.partition)) {
 		log_err("group %llu: its leader reports a split, but the key range of the new group %llu is wrong",
 		        (unsigned long long)s->group, (unsigned long long)s->child);
-		set_result(s, RESULT_INTERNAL, BYTES_LIT("its leader's answer is invalid"));
+		set_result(s, RESULT_INTERNAL, BYTES_LIT("its leader's response is invalid"));
 	} else if (m.result == RESULT_OK && s->partition.n == 0) {
 		fault_hit("autoadmin.split.done");
 		s->partition = bytes_copy(m.partition);

@@ -17,8 +17,8 @@ static void record_verdict(const struct autoadmin_node *n, uint64_t spread_us)
 		           n->name, ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
 	else if (n->clock.verdict == MSG_CLOCK_NO_MAJORITY)
 		events_say(n->a, "clock", n->name,
-		           "node %s finds the clocks %.1f s apart, and no majority agrees: it uses the earliest one",
-		           n->name, (double)spread_us / 1e6);
+		           "node %s sees clocks that differ by %.1f s, with no majority; it uses the earliest", n->name,
+		           (double)spread_us / 1e6);
 	else
 		events_say(n->a, "clock", n->name, "the clock of node %s agrees with the majority's again", n->name);
 }

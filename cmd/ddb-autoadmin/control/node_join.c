@@ -69,8 +69,8 @@ static void on_joined(struct autoadmin *a, void *arg, enum result r)
 			           j->like.incarnation);
 		else
 			events_say(a, "node", j->like.name,
-			           "node %s has restarted with an empty disk, or has put its files aside; it "
-			           "rejoins, with new replicas, as incarnation %u",
+			           "node %s has restarted with an empty disk, or has set its files aside; it rejoins, "
+			           "with new replicas, as incarnation %u",
 			           j->like.name, j->like.incarnation);
 	}
 	reply_join(a, j->conn, j->rid, r, "the change could not be written to the catalogue; try again",

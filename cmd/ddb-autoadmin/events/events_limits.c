@@ -36,7 +36,8 @@ static void check_limit(struct autoadmin *a, const struct msg_limit *m)
 		return;
 	l->said_ms = a->now;
 	if (a->events_limits->known)
-		events_say(a, "limit", NULL, "table %.*s%s%.*s: %s beyond %llu capacity unit%s a second are throttled",
+		events_say(a, "limit", NULL,
+		           "table %.*s%s%.*s: %s beyond %llu capacity unit%s per second are throttled",
 		           BYTES_ARG(m->name), m->index_name.n > 0 ? ", index " : "", BYTES_ARG(m->index_name),
 		           m->write ? "writes" : "reads", (unsigned long long)m->units, m->units == 1 ? "" : "s");
 }

@@ -49,13 +49,13 @@ static void watch_presence(struct autoadmin *a, struct autoadmin_node *n)
 	if (node_is_up(n)) {
 		n->noted.seen = true;
 		if (n->noted.away && n->noted.away_at > 0)
-			events_say(a, "back", n->name, "node %s answers again, after %.1f s", n->name,
+			events_say(a, "back", n->name, "node %s responds again, after %.1f s", n->name,
 			           (double)(now - n->noted.away_at) / 1000);
 		else if (n->noted.away)
-			events_say(a, "back", n->name, "node %s answers again", n->name);
+			events_say(a, "back", n->name, "node %s responds again", n->name);
 		n->noted.away = false;
 	} else if (!n->noted.away && n->attempt != NODE_NEVER_JOINED && (n->noted.seen || now >= n->up_at + START_MS)) {
-		events_say(a, "away", n->name, "node %s does not answer", n->name);
+		events_say(a, "away", n->name, "node %s does not respond", n->name);
 		n->noted.away = true;
 		n->noted.away_at = now;
 	}

@@ -110,7 +110,7 @@ static bool build_add(struct autoadmin *a, void *arg, struct catalogue_write *w)
 		return answer(a, c, RESULT_OK, NULL); /* the request was repeated */
 	if (old != NULL)
 		return answer(a, c, RESULT_IN_USE,
-		              "this secret was a token before, and is no longer valid; make another");
+		              "this secret was used for an earlier token, and is no longer valid; create a new one");
 	c->token.removals = hosts_count_removed(a);
 	c->place = find_place(a);
 	if (c->place == TOKENS_MAX)

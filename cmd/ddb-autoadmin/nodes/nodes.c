@@ -64,7 +64,7 @@ const char *nodes_limit(const struct autoadmin *a, const struct autoadmin_node *
 		return "the cluster has reached its limit of nodes, which is 1000; remove one first with `ddb node "
 		       "remove`";
 	if (last >= NODE_INCARNATION_MAX)
-		return "the cluster has given out all its incarnations; move the tables to a new cluster";
+		return "the cluster has run out of incarnation numbers for nodes; move the tables to a new cluster";
 	return NULL;
 }
 

@@ -463,7 +463,7 @@ static int attempt(const char *home, bool uses_all_stores)
 	if (cluster_load(home, &r.old) == 0 && cluster_load(stage, &r.new) == 0)
 		code = run(&r, home, stage);
 	else
-		log_err("%s: --rescue is a step of `ddb rescue`; run that", stage);
+		log_err("%s: --rescue is for internal use; run `ddb rescue` instead", stage);
 	for (size_t i = 0; i < r.nsurvivors; i++)
 		close_survivor(&r.survivor[i]);
 	for (size_t i = 0; i < r.ntables; i++) {

@@ -101,7 +101,7 @@ static void drop(struct node *n, uint64_t conn, uint64_t rid, struct bytes body,
 	}
 	g = replica_find(n, m.group);
 	if (g != NULL && group_chosen(g) > 0 && !standing_may_discard(n)) {
-		answer_done(n, conn, rid, NULL, RESULT_NOT_READY, "the node has not heard its peers yet", 0);
+		answer_done(n, conn, rid, NULL, RESULT_NOT_READY, "the node has not heard from its peers yet", 0);
 		return;
 	}
 	if (g != NULL && split_needs_checkpoint(n, g)) {

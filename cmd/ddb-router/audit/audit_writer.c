@@ -73,7 +73,8 @@ static bool append_patiently(struct audit_writer *w, const char *name, struct by
 		if (last || (errno != EMFILE && errno != ENFILE))
 			return false;
 		if (!said)
-			log_warn("%s/log/%s: %m; the audit log waits for a free file descriptor; see `ulimit -n`",
+			log_warn("%s/log/%s: %m; audit logging is paused until a file descriptor is free; raise "
+			         "`ulimit -n`",
 			         w->home, name);
 		last = !await_descriptor(w);
 	}
@@ -85,7 +86,7 @@ static bool append(struct audit_writer *w, const char *name, const struct lines 
 	if (lines->text.n == 0 || append_patiently(w, name, buf_view(&lines->text)))
 		return true;
 	if (!w->failing)
-		log_err("%s/log/%s: %m; lines of the audit log are lost until it can be written", w->home, name);
+		log_err("%s/log/%s: %m; audit records are lost until this file can be written again", w->home, name);
 	w->failing = true;
 	return false;
 }
@@ -106,7 +107,7 @@ static void write_batch(struct audit_writer *w, struct batch *b)
 	if (!changes_ok)
 		w->lost += b->changes.n;
 	else if (w->failing)
-		log_info("the audit log is written again");
+		log_info("writing to the audit log works again");
 	w->failing = !changes_ok;
 }
 
@@ -146,7 +147,8 @@ static bool start(struct audit_writer *w)
 {
 	w->started = signals_start_thread(&w->thread, NULL, 0, run, w);
 	if (!w->started && w->lost == 0)
-		log_err("cannot start the thread that writes the audit log: %m; its lines are lost until that works");
+		log_err("cannot start the thread that writes the audit log: %m; audit records are lost until it "
+		        "starts");
 	return w->started;
 }
 

@@ -118,23 +118,23 @@ static char *backlog(const struct sync_state *s, bool running, uint64_t now_ms)
 static char *grave_hindrance(const struct sync_state *s, bool running, uint64_t now_ms)
 {
 	if (s->phase >= SYNC_ENDED)
-		return mem_str("a cut-over has ended this direction");
+		return mem_str("the sync in this direction has ended with a cut-over");
 	if (s->disabling)
 		return mem_str("a cut-over has begun to disable the source's streams; --cut-over finishes it");
 	if (s->gap)
-		return mem_str("the stream has lost changes; --repair mends that");
+		return mem_str("the stream has lost changes; run the sync with --repair");
 	if (s->phase < SYNC_FOLLOW)
 		return mem_fmt("the %s is not complete", sync_phase_names[s->phase]);
 	for (const struct sync_table *t = s->tables; t < s->tables + s->tables_n; t++) {
 		if (t->obstacle != NULL)
 			return mem_fmt("%s: %s", t->name[SYNC_TARGET], t->obstacle);
 		if (t->refused > 0)
-			return mem_fmt("%s: the target has refused items; mend them, and run --repair",
+			return mem_fmt("%s: the target has rejected items; fix them, and run --repair",
 			               t->name[SYNC_TARGET]);
 	}
 	if (s->journal.incomplete)
-		return mem_str("writes to the target may have gone unseen, so a cut-over would verify everything; "
-		               "--repair does that beforehand");
+		return mem_str("other writers may have changed the target unnoticed, so a cut-over would have to "
+		               "compare all items; run --repair to do that in advance");
 	return backlog(s, running, now_ms);
 }
 

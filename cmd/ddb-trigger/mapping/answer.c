@@ -22,9 +22,9 @@ static const char *check_form(struct bytes text)
 
 	json_read_init(&r, text, JSON_DEPTH_MAX);
 	if (json_read_next(&r) == JSON_ARRAY && json_read_next(&r) != JSON_ARRAY_END)
-		why = "its answer is a list, not an object with batchItemFailures";
+		why = "its response is a list, not an object with batchItemFailures";
 	if (!json_read_finish(&r))
-		why = "its answer is not one JSON value (a command must log to standard error)";
+		why = "its response is not one JSON value (a command must log to standard error)";
 	json_read_fini(&r);
 	return why;
 }

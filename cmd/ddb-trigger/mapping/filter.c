@@ -219,7 +219,7 @@ static const char *read_member(struct json_read *r, struct filter_node *object, 
 		return read_leaf(r, add_child(member, LEAF));
 	if (r->token == JSON_OBJECT)
 		return read_object(r, add_child(member, OBJECT));
-	return "a value must stand in a list, as in {\"eventName\": [\"INSERT\"]}";
+	return "a value must be in a list, as in {\"eventName\": [\"INSERT\"]}";
 }
 
 static const char *read_object(struct json_read *r, struct filter_node *object)
@@ -313,7 +313,7 @@ static const char *const advice[SHAPES] = {
 	[KEYS] = "name an attribute of the key and its type, as in {\"id\":{\"S\":[\"1\"]}}",
 	[ATTRIBUTE] = "an attribute needs its type, and only one, as in {\"state\":{\"S\":[\"paid\"]}}",
 	[KEY] = "an attribute needs its type, which in a key is one of S, N and B",
-	[IDENTITY] = "userIdentity has the members type and principalId",
+	[IDENTITY] = "userIdentity has the fields type and principalId",
 	[TEXT] = "the record has a string there",
 	[DIGITS] = "the record has a string with a number there, as in {\"N\":[\"5\"]}",
 	[AMOUNT] = "the record has a number there, and a range must not be empty",

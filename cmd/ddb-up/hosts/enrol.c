@@ -291,7 +291,7 @@ static void check_host(struct enrol *e, const struct opt_usage *usage, const str
 	if (!is_host_name(e->zone) || (e->name != NULL && !is_host_name(e->name)))
 		opt_fail(usage, "--zone and --name must have 1 to %d letters, digits and . - _", NAME_BYTES_MAX);
 	if (e->is_init && g->addr == NULL)
-		opt_fail(usage, "--addr is missing: the address or name at which other hosts reach this one");
+		opt_fail(usage, "--addr is missing; give the address or name at which other hosts reach this one");
 	if (g->addr != NULL && !join_list_parse_addr(bytes_str(g->addr), &e->addr))
 		opt_fail(usage, "--addr %s: " JOIN_LIST_ADDR_RULE, g->addr);
 	if (e->foreground && e->up.detach)

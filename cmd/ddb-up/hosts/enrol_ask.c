@@ -103,7 +103,7 @@ static void judge(struct attempt *a, const struct endpoint *host, const struct j
 	if (m->result == RESULT_NO_GROUP && proven)
 		a->vacant++;
 	else if ((m->authority.n > 0 || m->result == RESULT_OK) && !is_pinned(t, m->authority))
-		note(a, host, UNPROVEN, DDB_EXIT_REFUSED, BYTES_LIT("it belongs to another cluster than the token"));
+		note(a, host, UNPROVEN, DDB_EXIT_REFUSED, BYTES_LIT("the token is for a different cluster"));
 	else if (m->result == RESULT_OK && !proven)
 		note(a, host, UNPROVEN, DDB_EXIT_REFUSED, BYTES_LIT("it cannot prove that it knows the token"));
 	else if (m->result == RESULT_OK)
@@ -246,7 +246,7 @@ static int ask_until_over(struct attempt *a)
 	if (signals_asked(&e->signals))
 		return DDB_EXIT_INCOMPLETE;
 	if (answered)
-		log_err("not admitted: %.*s; repeating the command does no harm", BYTES_ARG(a->why));
+		log_err("not admitted: %.*s; it is safe to repeat the command", BYTES_ARG(a->why));
 	else if (e->is_init)
 		log_err("%.*s; a new cluster starts only when `ddb join` waits on all other hosts named in --via; run "
 		        "it there",

@@ -108,7 +108,7 @@ static int start_cluster(const struct run_opts *w, struct child *supervisor)
 	ssize_t n;
 
 	if (pipe2(ready, O_CLOEXEC) != 0 || (supervisor->pid = up_child_fork()) < 0) {
-		log_err("starting the cluster: %m");
+		log_err("cannot start the cluster: %m");
 		return DDB_EXIT_IO;
 	}
 	if (supervisor->pid == 0)

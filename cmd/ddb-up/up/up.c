@@ -80,7 +80,7 @@ static int go_background(struct up *u)
 
 	notify_close();
 	if (pipe2(fds, O_CLOEXEC) != 0 || (pid = fork()) < 0) {
-		log_err("going into the background: %m");
+		log_err("cannot run in the background: %m");
 		return DDB_EXIT_IO;
 	}
 	if (pid > 0) {

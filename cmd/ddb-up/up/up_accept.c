@@ -461,7 +461,7 @@ int up_accept_open(struct up *u)
 	struct up_accept *a;
 
 	if (board == NULL) {
-		log_err("shared memory for the routers: %m");
+		log_err("cannot create shared memory for the routers: %m");
 		if (fd >= 0)
 			close(fd);
 		return DDB_EXIT_IO;

@@ -260,7 +260,7 @@ static int add_gac(struct up *u)
 	if (!u->throttle || u->cluster.gac.n > 0)
 		return 0;
 	if (u->hosts) {
-		log_err("--throttle: a gac is needed; add this line to each host's cluster file: gac tls:HOST:PORT");
+		log_err("--throttle needs ddb-gac; add this line to each host's cluster file: gac tls:HOST:PORT");
 		return DDB_EXIT_USAGE;
 	}
 	fd = cluster_lock(u->home, &u->cluster);
@@ -277,14 +277,14 @@ static int add_gac(struct up *u)
 static int check_isolation(const struct up *u)
 {
 	if (u->cluster.isolated && !u->guard.any_key) {
-		log_err("%s is for tests: each access key and region has its own tables there, which is fixed at the "
-		        "first start; start it with --isolate",
+		log_err("%s was created as a test home, with separate tables for each access key and region.  That "
+		        "cannot be changed, so start it with --isolate",
 		        u->home);
 		return DDB_EXIT_USAGE;
 	}
 	if (u->isolate && !u->cluster.isolated && !u->guard.like_local) {
-		log_err("--isolate: in %s all access keys and regions share the tables, which is fixed at the first "
-		        "start; choose another home with --home, or use --in-memory",
+		log_err("--isolate needs a new home: %s was created with tables that all access keys and regions "
+		        "share.  Choose another home with --home, or use --in-memory",
 		        u->home);
 		return DDB_EXIT_USAGE;
 	}
@@ -293,7 +293,7 @@ static int check_isolation(const struct up *u)
 		         "regions share its tables",
 		         u->home);
 	if (u->cluster.isolated && u->shared_db)
-		log_warn("-sharedDb: the tables that were made in %s without this option are kept, but not served now",
+		log_warn("with -sharedDb, tables that were created in %s without it are hidden, but not deleted",
 		         u->home);
 	return 0;
 }

@@ -64,7 +64,7 @@ static int raise_level(const struct up *u)
 		log_queue_exit(up_serve(&alone));
 	}
 	if (pid < 0 || waitpid(pid, &status, 0) != pid) {
-		log_err("starting the cluster of %s: %m", u->home);
+		log_err("cannot start the cluster of %s: %m", u->home);
 		return DDB_EXIT_IO;
 	}
 	if (WIFEXITED(status) && WEXITSTATUS(status) == DDB_EXIT_NEGATIVE)

@@ -159,10 +159,9 @@ static void read_document(struct template_reader *r, const struct template_node 
 		                     template_reader_add_table(r, table, NULL, template_node_get(table, "TableName")));
 		break;
 	case FORM_NONE:
-		template_node_fail(
-			&r->tree, root,
-			"no schema: neither a template with Resources, a serverless.yml, a model of NoSQL Workbench, "
-			"nor a table with a KeySchema");
+		template_node_fail(&r->tree, root,
+		                   "no schema found; expected a template with Resources, a serverless.yml, a NoSQL "
+		                   "Workbench model, or a table with a KeySchema");
 		break;
 	}
 	if (table != root && r->out->n > r->first)

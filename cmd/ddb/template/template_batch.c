@@ -132,7 +132,7 @@ bool template_batch_read(struct template *t, const char *file,
 		if (json_read_next(&b.json) == JSON_OBJECT)
 			read_lists(&b, true);
 		else
-			template_node_fail(&b.r.tree, &b.at, "not an object with a list of requests for each table");
+			template_node_fail(&b.r.tree, &b.at, "expected an object of table names and request lists");
 		if (!json_read_finish(&b.json))
 			template_node_fail(&b.r.tree, locate(&b, json_read_where(&b.json)), "malformed JSON: %s",
 			                   b.json.error);

@@ -73,7 +73,7 @@ static void scale_table(struct template_tree *t, const struct template_node *ent
 	const struct template_node *only = template_node_get(entry, "indexOnly"), *index;
 
 	if (template_node_is(only, TEMPLATE_UNKNOWN))
-		note_capacities(&table->notes, only, "indexOnly is not known");
+		note_capacities(&table->notes, only, "the value of indexOnly cannot be resolved");
 	for (int write = 0; write < 2; write++) {
 		if (only == NULL || strcasecmp(only->text, "false") == 0)
 			scale_capacity(t, entry, NULL, write, table);
@@ -81,7 +81,7 @@ static void scale_table(struct template_tree *t, const struct template_node *ent
 			if (template_node_is_text(index))
 				scale_capacity(t, entry, index, write, table);
 			else
-				note_capacities(&table->notes, index, "the name of the index is not known");
+				note_capacities(&table->notes, index, "the name of the index cannot be resolved");
 	}
 }
 
@@ -99,7 +99,7 @@ static void read_capacity(struct template_reader *r, struct template_fn *f, cons
 		if (table != NULL)
 			scale_table(&r->tree, entry, table);
 		else
-			note_capacities(&r->out->notes, id, "it names no logical ID of a table in the file");
+			note_capacities(&r->out->notes, id, "it does not name the logical ID of a table in the file");
 	}
 }
 

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "template/template_resource.h"
 
-#define DEPLOYED "is known only to a deployment"
+#define DEPLOYED "has no value until the stack is deployed"
 
 static const struct template_node *malformed(struct template_fn *f, const struct template_node *at,
                                              const char *function, const char *wanted)
@@ -117,8 +117,8 @@ const char *template_fn_nest(struct template_fn *f, const struct template_node *
 		return "is not a local file";
 	if (f->level == TEMPLATE_FN_NESTING_MAX)
 		template_node_fail(f->tree, id,
-		                   "%.200s: a stack that contains itself, or is nested more than %d levels deep",
-		                   id->text, TEMPLATE_FN_NESTING_MAX);
+		                   "the stack %.200s contains itself, or is nested more than %d levels deep", id->text,
+		                   TEMPLATE_FN_NESTING_MAX);
 	child->root = f->tree->error == NULL ? template_include_file(f->files, child->path, true) : NULL;
 	if (template_node_get(child->root, "Resources") == NULL)
 		return child->root == NULL ? "cannot be read" : "has no Resources";
@@ -214,7 +214,7 @@ static const struct template_node *parameter(struct template_fn *f, const struct
 		value = passed_value(f, name);
 	else if (value == NULL && template_node_find(f->passed, name) != NULL)
 		template_node_remark(f->notes, usual,
-		                     "%.*s has its default, not the value in stackParameters; --parameter sets it",
+		                     "%.*s uses its default, not the value in stackParameters; set it with --parameter",
 		                     BYTES_ARG(name));
 	if (value == NULL && usual == NULL)
 		return template_given_need(f->given, f->tree, at, name, "is a parameter without a default");
@@ -309,7 +309,7 @@ static const struct template_node *evaluate_condition(struct template_fn *f, con
 		return value;
 	if (bytes_is(comparable_text(value), "true") || bytes_is(comparable_text(value), "false"))
 		return truth(f, node, bytes_is(comparable_text(value), "true"));
-	return template_node_unknown(f->tree, node, "a condition that is neither true nor false");
+	return template_node_unknown(f->tree, node, "this condition is neither true nor false");
 }
 
 const struct template_node *template_fn_condition(struct template_fn *f, const struct template_node *name)
@@ -445,7 +445,7 @@ static const struct template_node *fn_select(struct template_fn *f, const struct
 
 	if (template_node_count(args) != 2 || !opt_u64(args->v[0].value->text, &i) ||
 	    i >= template_node_count(args->v[1].value))
-		return malformed(f, args, "Fn::Select", "[index, list], with an index that the list has");
+		return malformed(f, args, "Fn::Select", "[index, list], with an index that is in range");
 	return args->v[1].value->v[i].value;
 }
 
@@ -511,7 +511,7 @@ static const struct template_node *fn_sub(struct template_fn *f, const struct te
 	if (text->kind == TEMPLATE_UNKNOWN)
 		return text;
 	if (!template_node_is_text(text) || !template_node_spend(f->tree, text, text->length))
-		return malformed(f, args, "Fn::Sub", "a text, or [text, variables]");
+		return malformed(f, args, "Fn::Sub", "a string, or [string, variables]");
 	value = substitute(f, text, n == 2 ? template_fn_resolve(f, args->v[1].value) : NULL, false);
 	return template_fn_resolve(f, value); /* it may be a dynamic reference now */
 }

@@ -28,7 +28,8 @@ void template_given_note_assumed(struct template_given *g, struct buf *notes, co
 {
 	name.n = name.n < SHOWN_MAX ? name.n : SHOWN_MAX;
 	g->assumed = true;
-	template_node_remark(notes, at, "%.*s is taken to be " TEMPLATE_GIVEN_ASSUMED "; --parameter %.*s=NAME sets it",
+	template_node_remark(notes, at,
+	                     "%.*s is assumed to be " TEMPLATE_GIVEN_ASSUMED "; set it with --parameter %.*s=NAME",
 	                     BYTES_ARG(name), BYTES_ARG(name));
 }
 

@@ -106,7 +106,7 @@ bool template_node_spend(struct template_tree *t, const struct template_node *at
 bool template_node_enter(struct template_tree *t, const struct template_node *node)
 {
 	if (t->depth == TEMPLATE_DEPTH_MAX)
-		template_node_fail(t, node, "a value that refers to itself, or is nested more than %d levels deep",
+		template_node_fail(t, node, "this value refers to itself, or is nested more than %d levels deep",
 		                   TEMPLATE_DEPTH_MAX);
 	if (!template_node_spend(t, node, VISIT_BYTES + node->length))
 		return false;
@@ -253,8 +253,7 @@ static bool is_same(struct template_tree *t, const struct template_node *a, cons
 /* The value of the key that all n members have.  Parsers disagree on which one counts, so none does. */
 static const struct template_node *repeated_value(struct template_tree *t, const struct template_member *v, size_t n)
 {
-	const struct template_node *why = template_node_unknown(t, v[1].key,
-	                                                        "the key %.200s is there twice; see line %u",
+	const struct template_node *why = template_node_unknown(t, v[1].key, "the key %.200s occurs twice; see line %u",
 	                                                        v[1].key->text, v[0].key->line);
 	struct template_node *node;
 	size_t same = 1;

@@ -295,7 +295,7 @@ static const struct template_node *merge(struct parse *p, const struct template_
 		if (one->kind == TEMPLATE_MAP)
 			map = template_node_merge(p->tree, map, one);
 		else
-			template_node_fail(p->tree, map, "<< merges maps only");
+			template_node_fail(p->tree, map, "the YAML merge key << accepts only maps");
 	}
 	return map;
 }
@@ -314,7 +314,7 @@ static const struct template_node *yaml_members(struct parse *p, enum template_k
 		if (key != NULL && (key->kind == TEMPLATE_LIST || key->kind == TEMPLATE_MAP))
 			template_node_fail(
 				p->tree, key,
-				"a list or a map as a key; is {{...}} a placeholder that was not filled in?");
+				"a key cannot be a list or a map; is {{...}} a placeholder that was not filled in?");
 		if (key != NULL && (!template_node_spend(p->tree, key, key->length) || !next_event(p)))
 			break;
 		if (template_node_is(key, TEMPLATE_WORD) && template_node_says(key, "<<"))

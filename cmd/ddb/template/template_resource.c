@@ -135,7 +135,7 @@ static const struct template_node *simple_table(struct resource *r, const struct
 		type = template_node_string(r->tree, type, types[k][1]);
 	else if (!template_node_is(type, TEMPLATE_UNKNOWN))
 		type = template_node_unknown(r->tree, key != NULL ? key : p,
-		                             "the Type of PrimaryKey is String, Number or Binary");
+		                             "the Type of PrimaryKey must be String, Number or Binary");
 	p = template_node_without(r->tree, p, "PrimaryKey");
 	p = template_node_with(r->tree, p, "AttributeDefinitions",
 	                       list_of(r, pair(r, "AttributeName", name, "AttributeType", type)));
@@ -243,7 +243,7 @@ void template_resource_add_replica(struct template_tree *t, const struct templat
 	    !template_node_spend(t, replica, SETTINGS_BYTES_MAX + template_node_text(region).n))
 		return;
 	if (!template_node_is_text(region)) {
-		template_node_remark(&out->notes, replica, "a replica is left out: its Region is not known");
+		template_node_remark(&out->notes, replica, "a replica is left out: its Region cannot be resolved");
 		template_node_report(&out->notes, template_node_is(region, TEMPLATE_UNKNOWN) ? region->text : "");
 		return;
 	}

@@ -84,8 +84,8 @@ void template_scaling_set_policy(struct template_tree *t, const struct template_
 	if (target->policy == NULL || name == NULL)
 		return;
 	if (!template_node_is_text(name))
-		template_node_remark(&table->notes, at, "%.200s gets the usual PolicyName: its own is not known",
-		                     at->text);
+		template_node_remark(&table->notes, at,
+		                     "%.200s gets the default PolicyName, as its own cannot be resolved", at->text);
 	else if (template_node_spend(t, name, name->length))
 		target->policy_name = mem_str(name->text);
 }

@@ -176,8 +176,8 @@ static bool is_for_stage(struct seeds *s, const struct template_node *plugin)
 		    template_node_says(stages->kind == TEMPLATE_LIST ? stages->v[i].value : stages, stage->text))
 			return true;
 	template_node_remark(&s->r->out->notes, stages,
-	                     "the seeds are left out: `stages` does not have %.100s; --stage chooses another one, and "
-	                     "--parameter opt:seed=true loads them in any",
+	                     "the seeds are left out: `stages` does not list %.100s; choose another stage with "
+	                     "--stage, or load them anyway with --parameter opt:seed=true",
 	                     template_node_is_text(stage) ? stage->text : "this stage");
 	return false;
 }
@@ -221,7 +221,7 @@ static bool has_plugin(struct seeds *s)
 static void note_unread(struct seeds *s, const struct template_node *why)
 {
 	template_node_remark(&s->r->out->notes, why,
-	                     "any seeds are left out: the settings of the plugin are not known");
+	                     "any seeds are left out: the plugin's settings cannot be resolved");
 	template_node_report(&s->r->out->notes, why->text);
 }
 

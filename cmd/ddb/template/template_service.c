@@ -80,7 +80,7 @@ static void read_additional_stacks(struct template_reader *r, struct template_sl
 
 	stacks = stacks != NULL ? template_sls_resolve(s, stacks) : NULL;
 	if (template_node_is(stacks, TEMPLATE_UNKNOWN)) {
-		template_node_remark(&r->out->notes, stacks, "additionalStacks is left out: it is not known");
+		template_node_remark(&r->out->notes, stacks, "additionalStacks is left out: it cannot be resolved");
 		template_node_report(&r->out->notes, stacks->text);
 	}
 	for (size_t i = 0; template_node_is(stacks, TEMPLATE_MAP) && i < stacks->n && r->tree.error == NULL; i++) {

@@ -257,7 +257,7 @@ static const struct template_node *look_up(struct template_sls *s, const struct 
 		                            : bytes_is(rest, "1") ? BYTES_LIT("true")
 		                                                  : rest);
 	}
-	*why = "is known only to a deployment";
+	*why = "has no value until the stack is deployed";
 	*sure = false;
 	if (!bytes_skip(&rest, BYTES_LIT("file(")))
 		return NULL;
@@ -289,7 +289,7 @@ static const struct template_node *alternative(struct template_sls *s, const str
 	if (value != NULL && (value->kind != TEMPLATE_NULL || last))
 		return value;
 	if (!sure && !last)
-		template_node_remark(s->notes, at, "%.200s %s, so its fallback is taken; --parameter sets it",
+		template_node_remark(s->notes, at, "%.200s %s, so its fallback is used; set it with --parameter",
 		                     name->text, why);
 	if (*missing == NULL && template_node_says(name, "opt:stage"))
 		*missing = template_node_unknown(s->tree, at, "opt:stage is not set; give it with --stage NAME");
@@ -334,7 +334,7 @@ static const struct template_node *expand(struct template_sls *s, const struct t
 		}
 		n = find_unquoted(bytes_from(text, i + 2), '}');
 		if (i + 2 + n == text.n) {
-			whole = template_node_unknown(s->tree, at, "a variable whose ${ has no }");
+			whole = template_node_unknown(s->tree, at, "a variable begins with ${, but has no closing }");
 			break;
 		}
 		value = read_variable(s, at, (struct bytes){ text.p + i + 2, n });

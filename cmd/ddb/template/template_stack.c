@@ -179,8 +179,8 @@ static void read_replica(struct stack *s, const struct template_node *id, const 
 		template_node_remark(&s->r->out->notes, id, "%.200s is left out: it is a replica %s", id->text,
 		                     table == NULL ? "of a table that the file does not create" : "without a Region");
 	} else if (doubts != NULL) {
-		template_node_remark(&table->notes, id, "the replica %.200s is left out: its condition is not known",
-		                     id->text);
+		template_node_remark(&table->notes, id,
+		                     "the replica %.200s is left out: its condition cannot be resolved", id->text);
 		template_node_report(&table->notes, doubts->text);
 	} else {
 		template_resource_add_replica(
@@ -307,7 +307,7 @@ static bool find_capacity(struct stack *s, const struct template_node *id, const
 
 	*c = (struct capacity){ .write = template_node_says(dimension, scalable_dimension(of_index, true)) };
 	if (doubts != NULL)
-		why = "what it scales is not known";
+		why = "the resource that it scales cannot be resolved";
 	else if (!bytes_is(kind, "table") || (!of_index && part.n + rest.n > 0) ||
 	         !template_node_says(dimension, scalable_dimension(of_index, c->write)))
 		why = "its ResourceId and ScalableDimension name no capacity of a table or an index";
@@ -337,7 +337,8 @@ static bool is_scaling_wanted(struct stack *s, const struct template_node *id, c
 	if (s->r->tree.error != NULL)
 		doubts = template_node_recover(&s->r->tree, id);
 	if (enabled && doubts != NULL) {
-		template_node_remark(&s->r->out->notes, id, "%.200s is left out: its condition is not known", id->text);
+		template_node_remark(&s->r->out->notes, id, "%.200s is left out: its condition cannot be resolved",
+		                     id->text);
 		template_node_report(&s->r->out->notes, doubts->text);
 	}
 	return enabled && doubts == NULL;

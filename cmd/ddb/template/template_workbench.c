@@ -27,8 +27,8 @@ static void define(struct model *m, const struct template_node *attribute)
 			continue;
 		if (!bytes_eq(template_node_text(type),
 		              template_node_text(template_node_get(m->attributes[i], "AttributeType"))))
-			template_node_remark(&m->out->problems, attribute, "this attribute has another type in line %u",
-			                     m->attributes[i]->line);
+			template_node_remark(&m->out->problems, attribute,
+			                     "this attribute has a different type in line %u", m->attributes[i]->line);
 		return;
 	}
 	if (m->n == ATTRIBUTES_MAX)

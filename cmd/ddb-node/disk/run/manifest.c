@@ -260,7 +260,7 @@ static int set_up(struct manifest *m, bool *fresh)
 	}
 	version = unflipped_format(m, found);
 	if (version < MANIFEST_FORMAT_FIRST || version > MANIFEST_FORMAT_KEYS) {
-		log_err("%s: store format %lld, this program knows %d: it was written by a newer ddb", m->path,
+		log_err("%s: written by a newer ddb in store format %lld; this program reads up to %d", m->path,
 		        (long long)version, MANIFEST_FORMAT_KEYS);
 		return -1;
 	}

@@ -244,7 +244,9 @@ void standing_doubt(struct node *n, uint32_t peer)
 bool standing_may_discard(struct node *n)
 {
 	if (doubted(n) != 0)
-		diverge(n, doubted(n), "was put back and has voted since, and the logs are too far apart to compare");
+		diverge(n, doubted(n),
+		        "was restored from an older copy and has voted since, and the logs are too far apart to "
+		        "compare");
 	return !standing_is_suspended(n) && marks_are_settled(n);
 }
 

@@ -136,7 +136,7 @@ static void check_options(const struct opt_usage *usage, struct bulk *m, int ope
 	const char *format = m->format;
 
 	if (format != NULL && ((m->format = s3_job_format(format)) == NULL || strcmp(m->format, "CSV") == 0))
-		opt_fail(usage, "--format %s: json or ion; ddb load reads CSV", format);
+		opt_fail(usage, "--format %s: expected json or ion; for CSV, use ddb load", format);
 	m->compression = s3_job_compression(usage, m->compression);
 	if (m->report_url != NULL)
 		s3_job_place_init(usage, &m->report, m->report_url);

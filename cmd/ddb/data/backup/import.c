@@ -186,7 +186,7 @@ static void check_import_options(const struct opt_usage *usage, struct import *m
 	const char *format = m->format;
 
 	if (format != NULL && (m->format = s3_job_format(format)) == NULL)
-		opt_fail(usage, "--format %s: json, ion or csv", format);
+		opt_fail(usage, "--format %s: expected json, ion or csv", format);
 	m->compression = s3_job_compression(usage, m->compression);
 	if (m->delimiter != NULL && strcmp(m->delimiter, "tab") == 0)
 		m->delimiter = "\t";

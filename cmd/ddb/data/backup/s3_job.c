@@ -85,7 +85,7 @@ const char *s3_job_compression(const struct opt_usage *usage, const char *text)
 		if (strcasecmp(text, compressions[i]) == 0)
 			return compressions[i];
 	if (text != NULL)
-		opt_fail(usage, "--compression %s: gzip, zstd or none", text);
+		opt_fail(usage, "--compression %s: expected gzip, zstd or none", text);
 	return NULL;
 }
 

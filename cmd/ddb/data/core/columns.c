@@ -316,9 +316,9 @@ static bool read_number(struct columns *c, struct bytes cell, struct num *n)
 	bool by_point, by_comma;
 
 	if (c->decimal == INPUT_DECIMAL_EITHER && input_decimal_of(cell) == INPUT_DECIMAL_EITHER)
-		return advise_option(c, cell,
-		                     "has a point that may separate thousands: use --decimal-comma if it does, or else "
-		                     "--decimal-point");
+		return advise_option(
+			c, cell,
+			"is ambiguous: use --decimal-comma if its point separates thousands, or else --decimal-point");
 	if (r == NUM_OK)
 		return true;
 	if (r != NUM_MALFORMED)
@@ -496,11 +496,11 @@ static bool check_key(struct columns *c, const struct column *column, const stru
 	if (column->key && is_rounded(cell))
 		return refuse_cell(c, cell, "is a long number that a spreadsheet has rounded: save the column as text");
 	if (column->partition_key && column->tag == ITEM_S && ends_in_point_zero(cell))
-		return advise_option(
-			c, cell,
-			"is perhaps a whole number that a program wrote with a point; --format csv takes it as it is");
+		return advise_option(c, cell,
+		                     "may be an integer to which a program added a decimal point; use --format csv to "
+		                     "accept it unchanged");
 	if (column->partition_key && is_total(row, cell))
-		return advise_option(c, cell, "begins what may be a row of totals; --format csv takes it as an item");
+		return advise_option(c, cell, "may begin a row of totals; use --format csv to read the row as an item");
 	return true;
 }
 

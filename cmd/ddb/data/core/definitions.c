@@ -102,7 +102,7 @@ size_t definitions_log(void (*log)(const char *fmt, ...), const char *subject, c
 		rest = (struct bytes){ end + 1, rest.n - n - 1 };
 	}
 	if (report->over)
-		log("further messages are left out");
+		log("further messages are not shown");
 	return lines;
 }
 

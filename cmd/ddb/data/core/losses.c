@@ -85,7 +85,7 @@ void losses_add_plain(struct losses *l, struct bytes item)
 void losses_warn_plain(struct losses *l, bool by_option)
 {
 	losses_warn(l, "plain JSON turns sets into lists and binary into strings, as in",
-	            by_option ? "without --plain the items are typed, which keeps them" : "--typed keeps the types");
+	            by_option ? "omit --plain to keep the types" : "--typed keeps the types");
 }
 
 bool losses_looks_typed(struct value v)

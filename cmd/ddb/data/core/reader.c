@@ -44,7 +44,7 @@ uint8_t reader_separator(const char *s)
 		return '\t';
 	if (reader_can_separate((uint8_t)s[0]) && s[1] == '\0')
 		return (uint8_t)s[0];
-	log_err("--separator %s: one character, or tab", s);
+	log_err("--separator %s: expected one character, or the word tab", s);
 	return 0;
 }
 

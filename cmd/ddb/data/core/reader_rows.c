@@ -298,8 +298,8 @@ void reader_rows_remarks(const struct reader *in)
 	bool comma = in->columns.decimal == INPUT_DECIMAL_COMMA;
 
 	if (in->columns.numbered)
-		log_warn("%s: the first column has no name and numbers the rows, so it is left out; give it a name to "
-		         "keep it",
+		log_warn("%s: the first column has no name and contains row numbers, so it is skipped; give it a name "
+		         "to keep it",
 		         in->name);
 	if (in->header_again > 0)
 		log_warn("%s: line %" PRIu64

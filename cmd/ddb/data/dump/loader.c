@@ -139,11 +139,11 @@ static const char *key_problem(enum key_result r)
 	case KEY_MISSING:
 		return "no key attribute";
 	case KEY_WRONG_TYPE:
-		return "a key attribute of the wrong type: its";
+		return "wrong type for the key attribute";
 	case KEY_EMPTY:
-		return "an empty key attribute:";
+		return "empty value for the key attribute";
 	default:
-		return "a key attribute that is too large:";
+		return "value too large for the key attribute";
 	}
 }
 
@@ -314,7 +314,7 @@ static uint64_t resume_line(const struct loader *l)
 static void log_file_name(const struct loader *l)
 {
 	if (l->several)
-		log_err("%s: that line is in %s; the files after it are not loaded", l->d.table, l->in.name);
+		log_err("%s: the load stopped in %s; the remaining files were not loaded", l->d.table, l->in.name);
 }
 
 /* Print the summary.  Returns the exit code. */
@@ -350,8 +350,8 @@ static int finish(struct loader *l, int code)
 	if (l->from > 0 && l->written + l->refused == 0)
 		log_warn("%s: %s has no items from line %" PRIu64 " on", table, l->in.name, l->from);
 	if (l->replaced > 0)
-		log_warn("%s: %" PRIu64 " items of %s overwrote other items from that input with the same keys", table,
-		         l->replaced, l->in.name);
+		log_warn("%s: %" PRIu64 " items of %s had duplicate keys, and overwrote other items of this load",
+		         table, l->replaced, l->in.name);
 	if (l->misfits && l->made)
 		log_info("%s: items written before an index was added may have invalid values for its key, and are "
 		         "rejected; run `ddb index %s drop NAME`, load again, and then add the index",

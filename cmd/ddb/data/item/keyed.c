@@ -60,7 +60,7 @@ static void log_summary(const struct keyed *k)
 {
 	static const char *const texts[OUTCOMES] = {
 		[OUTCOME_MISSING] = "without an item",
-		[OUTCOME_KEPT] = "left out by the condition",
+		[OUTCOME_KEPT] = "skipped by the condition",
 		[OUTCOME_UNKNOWN] = "with an unknown outcome",
 	};
 	struct buf text = { 0 };

@@ -166,7 +166,7 @@ void links_warn_of_earlier(const struct data *d, const char *region)
 static void audit_loss(const struct links *l, const char *region)
 {
 	char *resource = mem_fmt("table/%s", l->table),
-	     *detail = mem_fmt("the replica in %s is given up as lost", region);
+	     *detail = mem_fmt("the replica in %s is abandoned as lost", region);
 
 	access_client_audit_command(l->home, "lose-replica", resource, detail);
 	free(resource);

@@ -149,7 +149,7 @@ TEST(errors_name_the_place)
 		{ "[d]\n" PAIR("", "b"), ": [d] has no aws_access_key_id" },
 		{ "[d]\naws_secret_access_key = a b\n", ":2: aws_secret_access_key has blanks in it" },
 		{ "[d]\naws_secret_access_key = a  # mine\n",
-		  ":2: aws_secret_access_key has a comment after it, which AWS's tools take for a part of it; give the comment a line of its own" },
+		  ":2: aws_secret_access_key has a comment after it, which AWS's tools read as part of the value; move the comment to its own line" },
 		{ "[d]\naws_secret_access_key = a\x01\n", ":2: aws_secret_access_key has a character that is not printable ASCII" },
 		{ "[d]\r\n\r\naws_secret_access_key = \xc3\xbc\r\n", ":3: aws_secret_access_key has a character that is not printable ASCII" },
 		{ "[d]\n" PAIR("a", "b") "[d]\n" PAIR("c", "d"), ":4: a second [d]" },

@@ -277,7 +277,7 @@ TEST(named_only_takes_nothing_from_the_environment_but_a_key)
 	unsetenv("AWS_ACCESS_KEY_ID");
 	unsetenv("AWS_SECRET_ACCESS_KEY");
 	check_place(OPTS(.named_only = true, .endpoint = "http://own.test"), "http://own.test = = us-east-1 DEFAULT");
-	check_refused(OPTS(.named_only = true, .region = "eu-west-2"), "names the profile far, which is not used here");
+	check_refused(OPTS(.named_only = true, .region = "eu-west-2"), "ignores the profile far from the environment");
 	remove_home();
 	aws_end(&a);
 }

@@ -141,7 +141,7 @@ TEST(a_key_file_must_be_a_private_regular_file)
 	CHECK(chmod(key_file, 0440) == 0 && gives(s, BOTH));
 	CHECK(chmod(key_file, 0644) == 0 && !gives(s, BOTH) && said("give it mode 0600, not 0644"));
 	CHECK(unlink(key_file) == 0 && !gives(s, BOTH) && said("/keys cannot be read: No such file"));
-	CHECK(mkfifo(key_file, 0600) == 0 && !gives(s, BOTH) && said("/keys is no regular file"));
+	CHECK(mkfifo(key_file, 0600) == 0 && !gives(s, BOTH) && said("/keys is not a regular file"));
 	host_end();
 }
 
@@ -153,7 +153,7 @@ TEST(a_key_command_must_succeed_and_print_only_keys)
 	CHECK(!command_gives_both("kill -9 $$") && said("the key command `kill -9 $$` ended with signal 9"));
 	CHECK(!command_gives_both("cat") && said("`cat` must give 1 to 100 keys")); /* it has no input to wait for */
 	CHECK(!command_gives_both("echo permission denied") && said("must give 1 to 100 keys"));
-	CHECK(!command_gives_both("yes") && said("`yes` prints far more than a key"));
+	CHECK(!command_gives_both("yes") && said("`yes` prints too much output for a key"));
 	host_end();
 }
 
@@ -245,7 +245,7 @@ TEST(a_file_gets_its_key_from_the_home_around_it_or_from_the_environment)
 	CHECK(mkdir(in_home("aside"), 0700) == 0);
 	put_text(in_home("aside/cluster"), "");
 	CHECK(!host_keys_need(in_home("cluster"), ID_A, &why) && said("/home/encryption is missing"));
-	CHECK(!host_keys_need(key_file, ID_A, &why) && said("lies in no home; set " HOST_KEYS_ENV));
+	CHECK(!host_keys_need(key_file, ID_A, &why) && said("is not inside a home; set " HOST_KEYS_ENV));
 	setenv(HOST_KEYS_ENV, "/nowhere", 1);
 	CHECK(!host_keys_need(key_file, ID_A, &why) && said("the key file /nowhere cannot be read"));
 	setenv(HOST_KEYS_ENV, key_file, 1);
@@ -254,7 +254,7 @@ TEST(a_file_gets_its_key_from_the_home_around_it_or_from_the_environment)
 	keyring_clear();
 	use_key(ID_A);
 	put_text(key_file, KEY_B);
-	CHECK(!host_keys_need(in_home("cluster"), ID_A, &why) && said("/keys lacks that key; put the key back"));
+	CHECK(!host_keys_need(in_home("cluster"), ID_A, &why) && said("/keys does not contain that key; restore the key"));
 	put_text(key_file, BOTH);
 	CHECK(host_keys_need(in_home("aside/cluster"), ID_A, &why) && why.n == 0);
 	CHECK(host_keys_cipher_why(home, &(struct keyring_stamp){ 0 }, "file", &why) == NULL && said("names no key"));

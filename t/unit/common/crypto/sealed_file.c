@@ -51,7 +51,7 @@ TEST(damage_and_edits_are_told_from_forgery)
 	raw.n = 85;
 	raw.p[SEALED_FILE_HEAD_BYTES] ^= 1;
 	store_u32(raw.p + raw.n - 4, libdeflate_crc32(0, raw.p, raw.n - 4));
-	CHECK(is_refused(buf_view(&raw), ENOKEY, "has a sound checksum, but its key does not open it"));
+	CHECK(is_refused(buf_view(&raw), ENOKEY, "has a valid checksum, but its key does not decrypt it"));
 	buf_fini(&raw);
 	host_end();
 }

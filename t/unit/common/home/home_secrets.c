@@ -174,7 +174,7 @@ TEST(a_secret_whose_key_is_missing_stays_as_it_is)
 	CHECK(home_secrets_encrypt(home, &why));
 	keyring_clear();
 	put_text(key_file, KEY_B);
-	CHECK(!home_secrets_encrypt(home, &why) && said("lacks that key"));
+	CHECK(!home_secrets_encrypt(home, &why) && said("does not contain that key"));
 	use_key(ID_B);
 	CHECK(!home_secrets_check(home, &why) && said("is encrypted with the key 8adc89f941958303"));
 	put_text(in_home("archive.key"), "archive.key");

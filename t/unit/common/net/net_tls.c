@@ -107,7 +107,7 @@ TEST(a_certificate_of_another_cluster_is_refused)
 	char path[100];
 	snprintf(path, sizeof path, "%s/ca.pem", t.here);
 	CHECK_INT(file_replace(path, buf_view(&t.ca), 0), 0);
-	expect_refusal(&t, NET_NODE, "refuses this side's certificate, which is of another cluster", "its certificate is of another cluster");
+	expect_refusal(&t, NET_NODE, "rejects this host's certificate, which belongs to another cluster", "its certificate belongs to another cluster");
 	buf_fini(&ca);
 	buf_fini(&key);
 }
@@ -119,8 +119,8 @@ TEST(a_server_of_another_cluster_is_refused)
 
 	trust_init(&t);
 	put_certificates(t.there, other_cluster, own_host(), both, 2, &ca, &key);
-	expect_refusal(&t, NET_NODE, "cannot connect: its certificate is of another cluster",
-	               "refuses this side's certificate, which is of another cluster");
+	expect_refusal(&t, NET_NODE, "cannot connect: its certificate belongs to another cluster",
+	               "rejects this host's certificate, which belongs to another cluster");
 	buf_fini(&ca);
 	buf_fini(&key);
 }
@@ -157,10 +157,10 @@ TEST(an_expired_certificate_is_refused)
 
 	trust_init(&t);
 	put_expired(&t, t.here);
-	expect_refusal(&t, NET_NODE, "refuses this side's certificate, which has expired", "its certificate expired at 20");
+	expect_refusal(&t, NET_NODE, "rejects this host's certificate, which has expired", "its certificate expired at 20");
 	trust_init(&t);
 	put_expired(&t, t.there);
-	expect_refusal(&t, NET_NODE, "cannot connect: its certificate expired at 20", "refuses this side's certificate, which has expired");
+	expect_refusal(&t, NET_NODE, "cannot connect: its certificate expired at 20", "rejects this host's certificate, which has expired");
 }
 
 TEST(a_certificate_of_the_wrong_role_is_refused)
@@ -186,7 +186,7 @@ TEST(a_certificate_of_another_host_is_refused)
 
 	trust_init(&t);
 	put_certificates(t.there, here_id.cluster, "b.example", both, 2, &t.ca, &t.key);
-	expect_refusal(&t, NET_NODE, "cannot connect: its certificate is for another host", "it refuses this side's certificate, which is for another host");
+	expect_refusal(&t, NET_NODE, "cannot connect: its certificate is for another host", "it rejects this host's certificate, which is for another host");
 }
 
 TEST(a_renewed_certificate_counts_from_the_next_connection_on)
@@ -216,7 +216,7 @@ TEST(without_certificates_tls_is_refused)
 	t.w->here_id.tls = t.here;
 	t.w->here = net_new(&t.w->loop, &t.w->here_id);
 	CHECK(net_dial(t.w->here, t.w->addr, NULL, NULL) == NULL);
-	CHECK(has_said(&t, "here/host.pem: No such file or directory; `ddb cert host` makes it"));
+	CHECK(has_said(&t, "here/host.pem: No such file or directory; create it with `ddb cert host`"));
 	trust_fini(&t);
 }
 

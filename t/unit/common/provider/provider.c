@@ -83,7 +83,7 @@ TEST(a_process_that_hangs_or_babbles_is_ended)
 	CHECK_INT(provider_process_run("p", "sleep 1000", 10, &g, error), PROVIDER_UNAVAILABLE);
 	CHECK_STR(error, "credential_process of the profile p: the command timed out");
 	CHECK_INT(provider_process_run("p", "yes", 600000, &g, error), PROVIDER_REFUSED);
-	CHECK_STR(error, "credential_process of the profile p: the command prints far more than a key");
+	CHECK_STR(error, "credential_process of the profile p: the command prints too much output for a key");
 }
 
 TEST(wrong_answers_are_refused_without_showing_them)

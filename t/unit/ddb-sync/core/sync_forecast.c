@@ -65,7 +65,7 @@ static void test_each_hindrance_is_named(void)
 	struct sync_state blocked = golden_state(NULL), s = golden_state("Obstacle");
 
 	CHECK(says(&blocked, NOW_MS, "orders2: an index", false));
-	CHECK(says(&s, NOW_MS, "has refused items", false));
+	CHECK(says(&s, NOW_MS, "has rejected items", false));
 	s.tables[0].refused = 0;
 	CHECK(says(&s, NOW_MS, "others have changed 2 items", true));
 	s.tables[0].differing = 0;
@@ -74,7 +74,7 @@ static void test_each_hindrance_is_named(void)
 	s.journal.keys = 2000; /* ten seconds of read units */
 	CHECK(says(&s, NOW_MS, "2000 changed keys", true));
 	s.journal.incomplete = true;
-	CHECK(says(&s, NOW_MS, "verify everything", false));
+	CHECK(says(&s, NOW_MS, "compare all items", false));
 	s.phase = SYNC_COPY;
 	CHECK(says(&s, NOW_MS, "the copy is not complete", false));
 	sync_state_fini(&blocked);

@@ -116,20 +116,20 @@ TEST(json_that_is_wrong_is_told_and_the_rest_is_read)
 		{ "{\"id\":\"2\",\"n\":2,\n" TWO TWO, "!1 byte 16: unexpected end\n" TWO TWO },
 		{ "[{\n\"id\":\"x\",\n  \"n\":1 2}," TWO "]", "!3 byte 8: invalid JSON: expected a comma or }\n" TWO },
 		{ "[" TWO ",3,\"x\"," TWO "]", TWO "!2 byte 1: an item is a JSON object\n!2 byte 3: an item is a JSON object\n" TWO },
-		{ "\n[" TWO "," TWO, TWO TWO "!2 what begins here has no end; the input may be cut off\n" },
+		{ "\n[" TWO "," TWO, TWO TWO "!2 the value that begins here has no end; the input may be cut off\n" },
 		{ "{\"Items\":[" TWO "," TWO "{\"id\":", TWO TWO "!3 byte 6: unexpected end\n"
-		  "!1 what begins here has no end; the input may be cut off\n"
-		  "!1 what begins here has no end; the input may be cut off\n" },
+		  "!1 the value that begins here has no end; the input may be cut off\n"
+		  "!1 the value that begins here has no end; the input may be cut off\n" },
 		{ TWO "{\"n\":{\"N\":\"1\"},\"id\":{\"Q\":\"1\"}}", TWO "!2 Supplied AttributeValue is empty, must contain exactly one of the supported datatypes\n" },
 		{ "{\"id\":\"1\",\"n\":123456789012345678901234567890123456789}", "!1 byte 14: number of more than 38 significant digits\n" },
 		{ "{\"t\":[{\"DeleteRequest\":{\"Key\":{\"id\":{\"S\":\"1\"}}}}]}",
-		  "!1 byte 6: a DeleteRequest: items are only written here, see ddb del\n" },
+		  "!1 byte 6: a DeleteRequest cannot be loaded; use ddb del to delete items\n" },
 		{ "{\"t\":[" TWO "],\"u\":[" TWO "]}", TWO "!2 byte 6: a list that is not for this table\n" },
-		{ "{\"u\":[" TWO "],\"v\":[" TWO "]}", "!1 byte 0: lists for several tables, none of them with the name of this one\n" },
+		{ "{\"u\":[" TWO "],\"v\":[" TWO "]}", "!1 byte 0: the input has lists for several tables, but none for this table\n" },
 		{ "{\"Metadata\":{},\"Keys\":{\"id\":{\"S\":\"1\"}},\"NewImage\":{\"id\":{\"S\":\"1\"}}}",
 		  "!1 byte 0: a line of an incremental export, which has changes, not items: export the whole table\n" },
 		{ "{\"id\":\"Zo\xeb\"}\n" TWO, "!1 byte 9: not UTF-8 but perhaps Windows-1252: --encoding cp1252 reads it\n" TWO },
-		{ "{\"id\":\"Zo\x81\"}", "!1 byte 9: not UTF-8: --encoding says what it is\n" },
+		{ "{\"id\":\"Zo\x81\"}", "!1 byte 9: not UTF-8: specify the encoding with --encoding\n" },
 	};
 
 	check_rows(rows, ROWS(rows), NULL, false);
@@ -177,9 +177,9 @@ TEST(rows_that_are_wrong_are_told)
 		{ "id,a\n1,\"x\n2,y\n", "!2 byte 2: a quote that is not closed\n{\"a\":\"y\",\"id\":\"2\"}\n" },
 		{ "id,a\n1,\"x\"y\n", "!2 byte 5: text after a closing quote\n" },
 		{ "id,a\n1.14514E+18,y\n", "!2 column id: \"1.14514E+18\" is a long number that a spreadsheet has rounded: save the column as text\n" },
-		{ "id,a\n1.0,y\n", "!2 column id: \"1.0\" is perhaps a whole number that a program wrote with a point; --format csv takes it as it is\n" },
+		{ "id,a\n1.0,y\n", "!2 column id: \"1.0\" may be an integer to which a program added a decimal point; use --format csv to accept it unchanged\n" },
 		{ "id:S,a\n1.0,y\nTotal,y\n", "{\"a\":\"y\",\"id\":\"1.0\"}\n{\"a\":\"y\",\"id\":\"Total\"}\n" },
-		{ "id,a,b,c\nTotal,,,5\nTotal,x,y,z\n", "!2 column id: \"Total\" begins what may be a row of totals; --format csv takes it as an item\n"
+		{ "id,a,b,c\nTotal,,,5\nTotal,x,y,z\n", "!2 column id: \"Total\" may begin a row of totals; use --format csv to read the row as an item\n"
 		                                       "{\"a\":\"x\",\"b\":\"y\",\"c\":\"z\",\"id\":\"Total\"}\n" },
 		{ "id,year\n1,\"1,200.5\"\n", "!2 column year: \"1,200.5\" has thousands separators; --decimal-point reads it\n" },
 		{ "id,a:BOOL\n1,maybe\n", "!2 column a: \"maybe\" is neither true nor false\n" },

@@ -167,14 +167,14 @@ TEST(functions_resolve_or_say_what_settles_them)
 	CHECK_STR(name_of(head, "!Sub ${A}-${AWS::Region}", "A=x=y"), "x=y-us-east-1");
 	CHECK_STR(name_of(head, "!Sub ${A}-${AWS::StackId}-${A}", NULL),
 	          "f: line 7: A is a parameter without a default; give it with --parameter A=VALUE\n"
-	          "f: line 7: AWS::StackId is known only to a deployment; give it with --parameter AWS::StackId=VALUE\n");
+	          "f: line 7: AWS::StackId has no value until the stack is deployed; give it with --parameter AWS::StackId=VALUE\n");
 	CHECK_STR(name_of(head, "!Sub ${AWS::AccountId}-${aws:accountId}", NULL), "012-012");
 	CHECK_STR(name_of(head, "!Ref P", NULL), "f: line 7: P is a value in Parameter Store; give it with --parameter P=VALUE\n");
 	CHECK_STR(name_of(head, "!GetAtt [Queue, Name]", "Queue.Name=q"), "q");
 	CHECK_STR(name_of(head, "!Join ['', [a, !Ref AWS::NoValue, 007]]", NULL), "a007");
 	CHECK_STR(name_of(head, "!FindInMap [M, a, z, DefaultValue: d]", NULL), "d");
 	CHECK_STR(name_of(head, "!FindInMap [M, a, z]", NULL), "f: line 7: Mappings has no M, a, z; --parameter or --region chooses other keys\n");
-	CHECK_STR(name_of(head, "!Select [2, [a, b]]", NULL), "f: line 7: Fn::Select takes [index, list], with an index that the list has\n");
+	CHECK_STR(name_of(head, "!Select [2, [a, b]]", NULL), "f: line 7: Fn::Select takes [index, list], with an index that is in range\n");
 	CHECK_STR(name_of(head, "!If [C, a, b]", NULL), "f: line 7: Conditions has no C\n");
 	CHECK_STR(name_of(head, "!Base64 a", NULL), "f: line 7: Fn::Base64 is not supported; write its value in its place\n");
 	CHECK_STR(name_of(head, "!Ref AWS::NoValue", NULL), "T");
@@ -194,11 +194,11 @@ TEST(variables_of_serverless_resolve_or_say_what_settles_them)
 	CHECK_STR(name_of("", "a-${env:TEAM}", "env:TEAM=red"), "a-red");
 	CHECK_STR(name_of("", "${env:NONE, ${opt:x, \"a,}b\"}}", NULL), "a,}b");
 	CHECK_STR(name_of("", "${s3:bucket/key, 12}", NULL), "12");
-	CHECK(has(&got.notes, "s3:bucket/key is known only to a deployment, so its fallback is taken"));
+	CHECK(has(&got.notes, "s3:bucket/key has no value until the stack is deployed, so its fallback is used"));
 	CHECK_STR(name_of("", "${file(a.js):b}", NULL), "f: line 5: file(a.js):b is neither YAML nor JSON; give it with --parameter 'file(a.js):b=VALUE'\n");
 	CHECK_STR(name_of("", "!Sub ${AWS::Region}-${sls:stage}", NULL), "us-east-1-dev");
 	CHECK_STR(name_of("", "${SHELL:-a,b}", NULL), "${SHELL:-a,b}");
-	CHECK_STR(name_of("", "${self:a", NULL), "f: line 5: a variable whose ${ has no }\n");
+	CHECK_STR(name_of("", "${self:a", NULL), "f: line 5: a variable begins with ${, but has no closing }\n");
 }
 
 TEST(parts_that_may_hide_tables_are_gaps)
@@ -254,9 +254,9 @@ TEST(the_output_of_get_template_has_the_template_as_a_text)
 
 TEST(malformed_files_are_refused_with_their_lines)
 {
-	CHECK_STR(refusal("a: 1\nb: 2\na: 3\n"), "f: line 3: the key a is there twice; see line 1\n");
+	CHECK_STR(refusal("a: 1\nb: 2\na: 3\n"), "f: line 3: the key a occurs twice; see line 1\n");
 	CHECK_STR(refusal("a: &a [*a]"), "f: line 1: *a: no anchor of that name ends before this line\n");
-	CHECK_STR(refusal("a: {<<: 1}"), "f: line 1: << merges maps only\n");
+	CHECK_STR(refusal("a: {<<: 1}"), "f: line 1: the YAML merge key << accepts only maps\n");
 	CHECK(strstr(refusal("a:\n\tb: 1\n"), "line 2: malformed YAML") != NULL);
 	CHECK(strstr(refusal("/* a\nb */ {\"a\":\n1 2}"), "line 3: malformed JSON") != NULL);
 	CHECK(strstr(refusal("a: 1\n# K\xf6ln\n"), "line 2: ") != NULL && strstr(shown, "--encoding") != NULL);
@@ -362,20 +362,20 @@ static const char *tables_of(const char *input, const char *parameter)
 TEST(a_repeated_key_is_an_error_only_where_a_table_needs_it)
 {
 	CHECK_STR(name_of("Outputs: {A: 1}\nOutputs: {B: 2}\n", "a\n  Q: {Type: AWS::SQS::Queue, Type: AWS::SNS::Topic}\n  R: {Type: x}\n  R: {Type: y}", NULL), "a");
-	CHECK_STR(text(&got.notes), "f: line 8: the key Type is there twice; see line 8\nf: line 10: the key R is there twice; see line 9\n"
-	                            "f: line 2: the key Outputs is there twice; see line 1\n");
+	CHECK_STR(text(&got.notes), "f: line 8: the key Type occurs twice; see line 8\nf: line 10: the key R occurs twice; see line 9\n"
+	                            "f: line 2: the key Outputs occurs twice; see line 1\n");
 	CHECK_STR(text(&got.gaps), "");
 	CHECK_STR(tables_of("{\"Resources\": {\"T\": {\"Type\": \"AWS::Serverless::SimpleTable\"}, \"Q\": {\"Type\": \"q\", \"a\": 1,\n\"a\": 2}}}", NULL), "T=T");
-	CHECK_STR(text(&got.notes), "f: line 2: the key a is there twice; see line 1\n");
+	CHECK_STR(text(&got.notes), "f: line 2: the key a occurs twice; see line 1\n");
 	CHECK_STR(name_of("", "a\n      TableName: a", NULL), "a");
-	CHECK_STR(name_of("", "a\n      TableName: a\n      TableName: b", NULL), "f: line 6: the key TableName is there twice; see line 5\n");
-	CHECK_STR(name_of("Parameters: {P: {Default: a, Default: b}}\n", "!Ref P", NULL), "f: line 1: the key Default is there twice; see line 1\n");
-	CHECK_STR(name_of("Globals: {SimpleTable: {a: 1}, SimpleTable: {}}\n", "a", NULL), "f: line 1: the key SimpleTable is there twice; see line 1\n");
+	CHECK_STR(name_of("", "a\n      TableName: a\n      TableName: b", NULL), "f: line 6: the key TableName occurs twice; see line 5\n");
+	CHECK_STR(name_of("Parameters: {P: {Default: a, Default: b}}\n", "!Ref P", NULL), "f: line 1: the key Default occurs twice; see line 1\n");
+	CHECK_STR(name_of("Globals: {SimpleTable: {a: 1}, SimpleTable: {}}\n", "a", NULL), "f: line 1: the key SimpleTable occurs twice; see line 1\n");
 	CHECK_STR(tables_of(SIMPLE "  T: {Type: AWS::SQS::Queue}\n", NULL), "");
-	CHECK(has(&got.gaps, "line 5: the key T is there twice"));
+	CHECK(has(&got.gaps, "line 5: the key T occurs twice"));
 	CHECK_STR(tables_of(SIMPLE "Resources: {}\n", NULL), "");
-	CHECK(has(&got.gaps, "line 5: the key Resources is there twice"));
-	CHECK_STR(refusal("{\"DataModel\": [{\"TableData\": [{\"a\": 1, \"a\": 2}]}]}"), "f: line 1: the key a is there twice; see line 1\n");
+	CHECK(has(&got.gaps, "line 5: the key Resources occurs twice"));
+	CHECK_STR(refusal("{\"DataModel\": [{\"TableData\": [{\"a\": 1, \"a\": 2}]}]}"), "f: line 1: the key a occurs twice; see line 1\n");
 }
 
 TEST(malformed_json_is_refused_with_what_is_missing)
@@ -391,7 +391,7 @@ TEST(malformed_json_is_refused_with_what_is_missing)
 TEST(the_stack_has_a_name_by_default)
 {
 	CHECK_STR(name_of("", "!Sub ${AWS::StackName}-a", NULL), "local-a");
-	CHECK_STR(text(&got.notes), "f: line 1: AWS::StackName is taken to be local; --parameter AWS::StackName=NAME sets it\n");
+	CHECK_STR(text(&got.notes), "f: line 1: AWS::StackName is assumed to be local; set it with --parameter AWS::StackName=NAME\n");
 	CHECK_STR(name_of("", "!Ref AWS::StackName", "AWS::StackName=shop"), "shop");
 	CHECK_STR(text(&got.notes), "");
 	CHECK_STR(name_of("", "a", NULL), "a");
@@ -409,7 +409,7 @@ TEST(nested_stacks_get_the_parameters_of_their_parents)
 	CHECK_STR(tables_of(two, "Name=x"), "A/Deep/Log=A-Deep-Log A/T=x-a-own B/Deep/Log=B-Deep-Log B/T=b-dev");
 	CHECK_STR(tables_of(two, "Stage=qa"), "A/Deep/Log=A-Deep-Log A/T=top-a-own B/Deep/Log=B-Deep-Log B/T=b-qa");
 	CHECK_STR(tables_of(PARENT "Properties: {TemplateURL: db/child.yaml, Parameters: {Name: !GetAtt Api.Id}}}", NULL), "A/Deep/Log=Log A/T=?");
-	CHECK(has(&got.v[1].name_problems, "f: line 3: Api.Id is known only to a deployment"));
+	CHECK(has(&got.v[1].name_problems, "f: line 3: Api.Id has no value until the stack is deployed"));
 	CHECK_STR(tables_of(PARENT "Condition: C, Properties: {TemplateURL: db/deep.template}}", NULL), "A/Log=Log");
 	CHECK(has(&got.v[0].problems, "Conditions has no C"));
 	if (!sample(SAMPLES "nested.yaml", "AWS::StackName=s", 4))
@@ -429,7 +429,7 @@ TEST(a_nested_stack_that_cannot_be_read_is_named_and_a_cycle_is_refused)
 	                            "f: line 4: B is left out: the template of this nested stack is not a local file\n"
 	                            "f: line 5: C is left out: the template of this nested stack is not a local file\n"
 	                            "f: line 6: D is left out: the template of this nested stack, custom.yml, has no Resources\n");
-	CHECK_STR(refusal(PARENT "Properties: {TemplateURL: self.yaml}}"), "self.yaml: line 1: S: a stack that contains itself, or is nested more than 16 levels deep\n");
+	CHECK_STR(refusal(PARENT "Properties: {TemplateURL: self.yaml}}"), "self.yaml: line 1: the stack S contains itself, or is nested more than 16 levels deep\n");
 	CHECK(strstr(refusal(PARENT "Properties: {TemplateURL: !GetAtt A.Outputs.X}}"), "refers to itself") != NULL);
 }
 
@@ -446,7 +446,7 @@ TEST(a_malformed_file_is_an_error_only_where_a_table_needs_it)
 TEST(only_the_name_of_a_table_of_amplify_has_values_by_default)
 {
 	CHECK_STR(tables_of(AMPLIFY("!Sub 'Todo-${Api.ApiId}-NONE'"), NULL), "T=Todo-local-NONE");
-	CHECK_STR(text(&got.notes), "f: line 1: Api.ApiId is taken to be local; --parameter Api.ApiId=NAME sets it\n");
+	CHECK_STR(text(&got.notes), "f: line 1: Api.ApiId is assumed to be local; set it with --parameter Api.ApiId=NAME\n");
 	CHECK(got.v[0].optional && has(&got.v[0].problems, "--parameter Mode=VALUE"));
 	CHECK_STR(tables_of(AMPLIFY("!Sub 'Todo-${Api.ApiId}-NONE'"), "Api.ApiId=abc"), "T=Todo-abc-NONE");
 	CHECK_STR(text(&got.notes), "");
@@ -511,7 +511,7 @@ TEST(targets_and_policies_find_their_table_or_are_named)
 	CHECK_STR(x[1].index, "by-n");
 	CHECK_STR(text(&got.v[0].notes), "f: line 4: ScheduledActions is left out\nf: line 9: G is left out: its target has another policy\n");
 	CHECK(has(&got.notes, "line 7: E is left out: it scales a table that the file does not create"));
-	CHECK(has(&got.notes, "line 8: F is left out: what it scales is not known"));
+	CHECK(has(&got.notes, "line 8: F is left out: the resource that it scales cannot be resolved"));
 	CHECK(strstr(shown, "H is") == NULL && strstr(shown, "I is") == NULL);
 }
 
@@ -531,7 +531,7 @@ TEST(seeds_of_serverless_follow_its_categories_and_stages)
 	CHECK(has(&got.seed_gaps, "there is no seed called lrage"));
 	if (sample(SAMPLES "seeds.yml", "opt:stage=live", 3))
 		CHECK_STR(summary(), "Parts=Parts Things=things-live data/Kept=shop-live-data");
-	CHECK(has(&got.notes, "line 4: the seeds are left out: `stages` does not have live"));
+	CHECK(has(&got.notes, "line 4: the seeds are left out: `stages` does not list live"));
 }
 
 TEST(what_else_a_serverless_says_about_tables_and_items_is_named)
@@ -548,7 +548,7 @@ TEST(what_else_a_serverless_says_about_tables_and_items_is_named)
 	                    " Resources: {T: {Type: AWS::Serverless::SimpleTable, Properties: {TableName: !Ref P}}}}", NULL), "T=dev");
 	CHECK_STR(tables_of("provider: {stackParameters: [{ParameterKey: P, ParameterValue: '${ssm:p}'}]}\nresources: {Parameters: {P: {Default: d}},\n"
 	                    " Resources: {T: {Type: AWS::Serverless::SimpleTable, Properties: {TableName: !Ref P}}}}", NULL), "T=d");
-	CHECK(has(&got.notes, "line 2: P has its default, not the value in stackParameters"));
+	CHECK(has(&got.notes, "line 2: P uses its default, not the value in stackParameters"));
 }
 
 TEST(a_migration_has_its_seeds_in_their_lines)
