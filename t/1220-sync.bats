@@ -25,7 +25,7 @@ load bash/sync_within
 	run -0 ddb ttl "$TO"
 	assert_output --partial expires
 	run -7 begin --repair --overwrite
-	assert_output --partial "the sync in this direction has ended with a cut-over"
+	assert_output --partial "a cut-over has ended this direction"
 	run -7 ddb sync --state stale
 	assert_output --partial "so it may be in use"
 	run -7 ddb sync "${SIDES[@]}" "$FROM=$TO" --state new --overwrite

@@ -113,7 +113,7 @@ opens() { # HOW IT WAS STOPPED
 	sums() { cksum "$DDB_HOME"/node-a/wal/* "$DDB_HOME"/node-a/store/*.{db,run}; }
 	sums >"$TEMP/before"
 	run -9 timeout 120 "$old/ddb-node" --home "$DDB_HOME" --node a
-	assert_output --partial 'written by a newer ddb in store format'
+	assert_output --partial 'it was written by a newer ddb'
 	sums | diff "$TEMP/before" -
 	cluster_start
 	refute grep -F 'a new format' "$TEMP/up.log"

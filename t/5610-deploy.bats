@@ -88,7 +88,7 @@ all_up() {
 	wait $! || true
 	refute all_run two
 	run -0 deploy two
-	refute_output --partial 'memds goes on'
+	refute_output --partial 'memds restarts'
 	all_run two
 	load_end
 	ddb events | grep "node-c on .* restarts with the programs in $TEMP/two"

@@ -196,7 +196,7 @@ TEST(rows_that_are_wrong_are_told)
 	check_rows(rows, ROWS(rows), NULL, false);
 }
 
-#define DOUBT "has a point that may separate thousands: use --decimal-comma if it does, or else --decimal-point\n"
+#define DOUBT "is ambiguous: use --decimal-comma if its point separates thousands, or else --decimal-point\n"
 #define COMMA "is not a number; if its comma is a decimal one, --decimal-comma reads it\n"
 #define POINT "is not a number with a decimal comma; --decimal-point reads it\n"
 #define YEAR(id, n) "{\"id\":\"" id "\",\"year\":" n "}\n"
