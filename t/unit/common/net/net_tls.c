@@ -107,7 +107,8 @@ TEST(a_certificate_of_another_cluster_is_refused)
 	char path[100];
 	snprintf(path, sizeof path, "%s/ca.pem", t.here);
 	CHECK_INT(file_replace(path, buf_view(&t.ca), 0), 0);
-	expect_refusal(&t, NET_NODE, "rejects this host's certificate, which belongs to another cluster", "its certificate belongs to another cluster");
+	expect_refusal(&t, NET_NODE, "rejects this host's certificate, which belongs to another cluster",
+	               "its certificate belongs to another cluster");
 	buf_fini(&ca);
 	buf_fini(&key);
 }
@@ -186,7 +187,8 @@ TEST(a_certificate_of_another_host_is_refused)
 
 	trust_init(&t);
 	put_certificates(t.there, here_id.cluster, "b.example", both, 2, &t.ca, &t.key);
-	expect_refusal(&t, NET_NODE, "cannot connect: its certificate is for another host", "it rejects this host's certificate, which is for another host");
+	expect_refusal(&t, NET_NODE, "cannot connect: its certificate is for another host",
+	               "it rejects this host's certificate, which is for another host");
 }
 
 TEST(a_renewed_certificate_counts_from_the_next_connection_on)
