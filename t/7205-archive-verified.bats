@@ -190,7 +190,7 @@ earliest_time() {
 	ddb-archive verify --repo "dir:$TEMP/copy"
 	rm -r "${TEMP:?}/copy/${OLD##*/}"
 	run -1 ddb-archive verify --repo "dir:$TEMP/copy"
-	assert_output --partial "the folder ${OLD##*/} lacks its manifest"
+	assert_output --partial "the folder ${OLD##*/} is missing its manifest"
 }
 
 # bats test_tags=long
@@ -293,7 +293,7 @@ earliest_time() {
 	wait_for has_state AVAILABLE
 	wait_for ddb status -q
 	mv "$OLD" "$TEMP/expired"
-	wait_for has_problem "the folder ${OLD##*/} lacks its manifest"
+	wait_for has_problem "the folder ${OLD##*/} is missing its manifest"
 	mv "$TEMP/expired" "$OLD"
 	wait_for ddb status -q
 }
