@@ -182,7 +182,7 @@ static int loop(struct server *s, const struct cluster *c, int ready_fd, int lif
 	struct net *net;
 
 	if (uv_loop_init(&s->loop) != 0) {
-		log_err("cannot make an event loop: %m");
+		log_err("cannot create an event loop: %m");
 		return DDB_EXIT_IO;
 	}
 	net = host_watch_answer(&s->loop, s->h->home, c, CLUSTER_HOSTD);

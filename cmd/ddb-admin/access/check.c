@@ -585,7 +585,7 @@ static bool is_bucket_open(const struct check *c)
 		for (const struct access_entry *at = NULL; records_next(&c->records, kind, &at, &h);)
 			if (names_bucket(&h, bucket)) {
 				log_info("note: the bucket needs an Allow statement for each caller, because a policy "
-				         "of %s/%.*s names it",
+				         "of %s/%.*s names the bucket",
 				         access_record_kind_name(kind), BYTES_ARG(h.name));
 				return false;
 			}

@@ -150,8 +150,8 @@ static int replace_with_merged(const struct merger *m, struct bytes last, struct
 	write_merged(m, last, out);
 	if (!m->overflows && out->n <= IAM_POLICY_BYTES_MAX)
 		return 0;
-	log_err("together these files exceed a policy's %d bytes or %d statements; use wildcards, or put several "
-	        "policies",
+	log_err("together these files exceed a policy's %d bytes or %d statements; use wildcards, or add them as "
+	        "separate policies",
 	        IAM_POLICY_BYTES_MAX, IAM_POLICY_STATEMENTS_MAX);
 	return DDB_EXIT_USAGE;
 }

@@ -100,8 +100,8 @@ static bool check_size(const char *path, struct bytes policy)
 	n = compact.n;
 	buf_fini(&compact);
 	if (n > IAM_POLICY_BYTES_MAX)
-		log_err("%s: it has %zu bytes without white space, and a policy may have %d; use wildcards, or several "
-		        "policies",
+		log_err("%s: the policy has %zu bytes without white space, but the limit is %d; use wildcards, or "
+		        "several policies",
 		        document_name(path), n, IAM_POLICY_BYTES_MAX);
 	return n <= IAM_POLICY_BYTES_MAX;
 }

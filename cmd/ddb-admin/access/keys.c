@@ -244,7 +244,8 @@ static int find_keys(const struct key_job *j, const struct records_key **keys, s
 		return 0;
 	}
 	if (records_is_root(&j->records, word)) {
-		log_err("%.*s is a root key; to replace it, run `ddb key create --root`, and then revoke it",
+		log_err("%.*s is a root key, which cannot be rotated; create a new one with `ddb key create --root`, "
+		        "and then revoke the old one",
 		        BYTES_ARG(word));
 		return DDB_EXIT_USAGE;
 	}

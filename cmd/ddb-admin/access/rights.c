@@ -121,7 +121,7 @@ static int write_policy(const struct rights *r, struct buf *out)
 	json_write_object_end(&w);
 	if (out->n <= IAM_POLICY_BYTES_MAX)
 		return 0;
-	log_err("these tables make a policy of more than %d bytes; name them by prefixes, or put several policies",
+	log_err("these tables make a policy of more than %d bytes; name them by prefixes, or use several policies",
 	        IAM_POLICY_BYTES_MAX);
 	return DDB_EXIT_USAGE;
 }

@@ -381,7 +381,8 @@ static int change(struct job *j, bool sets)
 		code = config_cluster_change(j->home, j->cluster, of_cluster->v[i].name,
 		                             sets ? of_cluster->v[i].value : NULL, j->force);
 		if (code != 0 && (has_host || of_cluster->n > 1))
-			log_err("the command stopped at the setting %s; `ddb config list` shows what is set",
+			log_err("changing the setting %s failed, so any remaining changes were skipped; `ddb config "
+			        "list` shows what is set",
 			        of_cluster->v[i].name);
 	}
 	if (code == 0 && has_host)

@@ -281,7 +281,7 @@ static int prepare_bucket(const struct config_edit *e, struct change *c)
 	buf_u8(&c->words, 0);
 	c->value = (const char *)c->words.p;
 	if (c->value[given] != '\0')
-		log_info("note: added from the environment or the AWS profile:%s", c->value + given);
+		log_info("note: archive options added from the environment or the AWS profile:%s", c->value + given);
 	code = put_archive(&c->wanted, c->value);
 	if (code == 0)
 		prepare_key(e, &c->wanted.archive);
@@ -295,8 +295,8 @@ static int allow_sse(const struct config_edit *e)
 	                                            : DDB_EXIT_USAGE;
 
 	if (code == DDB_EXIT_NEGATIVE)
-		log_err("nothing was changed: earlier versions cannot start with the archive option sse, so it needs "
-		        "format level %u; with all nodes up, run `ddb upgrade finish` first",
+		log_err("nothing was changed: earlier versions cannot start with the archive option sse, so that "
+		        "option needs format level %u; with all nodes up, run `ddb upgrade finish` first",
 		        FORMAT_LEVEL_ARCHIVE_SSE);
 	cluster_fini(&now);
 	return code == DDB_EXIT_NEGATIVE ? DDB_EXIT_REFUSED : code;

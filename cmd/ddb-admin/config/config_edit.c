@@ -183,7 +183,7 @@ static int explain(const struct msg_admin_done *m, enum result r)
 	else
 		log_err("no autoadmin has confirmed the change; see `ddb status`, and run the command again");
 	if (r != RESULT_NOT_SUPPORTED && r != RESULT_INVALID && r != RESULT_CONDITION_FAILED)
-		log_err("the change may still take effect; `ddb config list` shows that once the cluster works");
+		log_err("the change may still take effect; check with `ddb config list` once the cluster works");
 	return r == RESULT_NOT_SUPPORTED      ? DDB_EXIT_NEGATIVE
 	       : r == RESULT_INVALID          ? DDB_EXIT_USAGE
 	       : r == RESULT_CONDITION_FAILED ? DDB_EXIT_BUSY

@@ -228,7 +228,7 @@ int config_home_raise_level(const char *home, struct cluster *c, const struct se
 	rpc_close(l);
 	if (code != DDB_EXIT_NEGATIVE && code != DDB_EXIT_UNAVAILABLE)
 		return code;
-	log_err("nothing was changed: earlier versions cannot start with %s = %s, so it needs format level %u; %s",
+	log_err("nothing was changed: earlier versions cannot start with %s = %s, which needs format level %u; %s",
 	        name, settings_list_get(set, name), FORMAT_LEVEL_SIBLINGS,
 	        code == DDB_EXIT_NEGATIVE ? "with all nodes up, run `ddb upgrade finish` first"
 	                                  : "repeat the command while the cluster runs");

@@ -106,7 +106,7 @@ static void warn_of_peers(const struct config_edit *e, const struct cred *keys, 
 
 		if (p->profile == NULL && here == NULL)
 			log_warn("requests to %s were signed with the revoked root key, and now use the next root key; "
-			         "if that region does not have it, run `ddb region add %s URL --profile NAME`",
+			         "if that region does not have this key, run `ddb region add %s URL --profile NAME`",
 			         p->region, p->region);
 		free(here);
 	}

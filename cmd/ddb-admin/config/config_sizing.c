@@ -22,11 +22,11 @@ static void warn_of_memory(struct sizing_host h, const struct sizing *z)
 	struct sizing ample;
 
 	if (z->total_bytes > h.resources.memory_bytes)
-		log_warn("the caches and buffers may take more than the host has; check the *-memory settings");
+		log_warn("the caches and buffers may take more memory than the host has; check the *-memory settings");
 	h.resources.memory_bytes = settings_info(SETTING_HOST_MEMORY)->max;
 	ample = sizing_derive(&h);
 	if (ample.routers > z->routers || ample.nodes > z->nodes)
-		log_warn("memory limits the automatic sizing; with more of it, the cores are enough for routers = %u "
+		log_warn("memory limits the automatic sizing; with more memory, the cores are enough for routers = %u "
 		         "and nodes = %u",
 		         ample.routers, ample.nodes);
 }

@@ -112,7 +112,7 @@ static int take_cacert(struct config_edit *e, char **cacert)
 	if (code == 0 && pem.n <= CACERT_BYTES_MAX)
 		store_certificates(e, buf_view(&pem), cacert);
 	else if (code == 0)
-		log_info("note: %s has more than 64 KB, so it is not copied: each host needs that file", *cacert);
+		log_info("note: %s has more than 64 KB, so it is not copied: put it on each host yourself", *cacert);
 	buf_fini(&pem);
 	return code;
 }
@@ -184,8 +184,8 @@ static int take_key(struct config_edit *e, const char *file, const char *profile
 		config_travel_print_key(&text, &k);
 		code = config_edit_seal(e, file, buf_view(&text));
 		if (code == 0)
-			log_info("note: all hosts will use the access key %.*s for %s; to replace it, run this command "
-			         "again",
+			log_info("note: all hosts will use the access key %.*s for %s; to change the key, run this "
+			         "command again",
 			         BYTES_ARG(k.id), what);
 	} else if (here_lacks_some(e->home, e->cluster)) {
 		log_info("note: the access key for %s is not copied: each host needs its own credentials", what);

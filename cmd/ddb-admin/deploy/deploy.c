@@ -129,8 +129,8 @@ static bool can_number_memds(const struct job *j)
 	if (siblings_noted(j->home, SIBLINGS_MEMDS) <= 1 ||
 	    accepts(j, (const char *const[]){ "ddb-memds", "--number", "1", "--version", NULL }))
 		return true;
-	log_err("this host runs several memds, but can run only one %s/ddb-memds, so nothing was changed; first run "
-	        "`ddb config set routers %d`",
+	log_err("this host runs several memds, but %s/ddb-memds supports only one per host, so nothing was changed; "
+	        "first run `ddb config set routers %d`",
 	        j->dir, SIZING_ROUTERS_PER_MEMDS);
 	return false;
 }
@@ -440,8 +440,8 @@ static void log_rollback_command(const struct job *j, bool rolls_back)
 	struct buf dir = { 0 };
 
 	quote_sh(&dir, j->note.from);
-	log_err("stopped%s; to go back: %s/ddb deploy%s %.*s",
-	        rolls_back ? ", and rolling back now.  If that is interrupted, use this command" : "",
+	log_err("the deployment stopped%s; to go back: %s/ddb deploy%s %.*s",
+	        rolls_back ? ", and is rolling back now.  If that is interrupted, use this command" : "",
 	        self != NULL ? self : ".", option, BYTES_ARG(dir));
 	log_err("if the cluster is not working at all, add --force to that `ddb deploy` command");
 	buf_fini(&dir);

@@ -62,8 +62,8 @@ bool deploy_supervisor_check(const char *home, const char *dir)
 
 	for (size_t i = 0; i < n; i++) {
 		if (ok && handover_socket_ask(v[i].home, v[i].all, dir, true, &why) == HANDOVER_REFUSED) {
-			log_err("%s/ddb cannot replace %s, so nothing was changed: %.*s", dir, v[i].name,
-			        BYTES_ARG(why));
+			log_err("the program %s/ddb cannot take over as %s, so nothing was changed: %.*s", dir,
+			        v[i].name, BYTES_ARG(why));
 			log_err("fix the error above, or run `ddb down` and then `%s/ddb up`", dir);
 			ok = false;
 		}
@@ -83,19 +83,19 @@ static int tell(const struct target *t, const char *dir, enum handover_answer a,
 		buf_fmt(why, "%s now runs the programs in %s\n", t->name, dir);
 		out_write(buf_view(why));
 	} else if (a == HANDOVER_NOBODY && !t->all) {
-		log_warn("the supervisor is of an earlier version, which cannot be replaced while it runs; run `ddb "
-		         "down%s` and then `%s/ddb up` with its flags, or restart its service, before `ddb upgrade "
-		         "finish`",
+		log_warn("the supervisor is of an earlier version, which cannot be replaced while it runs.  Before "
+		         "`ddb upgrade finish`, restart its service, or run `ddb down%s` and then `%s/ddb up` with the "
+		         "same options as before",
 		         option, dir);
 	} else if (a == HANDOVER_UNABLE && !t->all) {
 		log_warn("the supervisor keeps its version, because the programs in %s are too old to take over from "
-		         "it; it starts new processes from that directory",
+		         "it.  New processes still start from that directory",
 		         dir);
 	} else if (a == HANDOVER_UNABLE) {
 		log_warn("%s keeps its version, too, and uses it for any region that it restarts", t->name);
 	} else if (a != HANDOVER_NOBODY) {
-		log_err("%s was not replaced: %.*s; the other processes have the programs in %s, so correct that and "
-		        "repeat the command",
+		log_err("%s was not replaced: %.*s.  The other processes already run the programs in %s; fix the "
+		        "error, and run `ddb deploy` again",
 		        t->name, BYTES_ARG(*why), dir);
 		code = DDB_EXIT_NEGATIVE;
 	}
@@ -109,8 +109,8 @@ static void warn_of_next_start(const char *home, const char *dir)
 	const char *chosen = "/etc/alternatives/ddb";
 
 	if (file_is_same(home, HOME_INSTALLED) && file_exists(chosen, "ddb") && !file_is_same(chosen, dir))
-		log_warn("the next start of ddb.service will run different programs from these; choose their package "
-		         "with `update-alternatives --config ddb`");
+		log_warn("the next start of ddb.service will not run the programs just deployed; select the deployed "
+		         "version with `update-alternatives --config ddb`");
 }
 
 int deploy_supervisor_replace(const char *home, const char *dir, uint64_t wait_ms)

@@ -238,12 +238,12 @@ static bool is_current(const struct job *j)
 static int refuse_same_key(const struct host_keys_source *at)
 {
 	if (at->file != NULL)
-		log_err("the first key of %s is current already, so there is no new host key to rotate to; first run "
-		        "`ddb encrypt new-key %s`",
+		log_err("the first key in key file %s is already in use, so there is no new host key to rotate to; "
+		        "first run `ddb encrypt new-key %s`",
 		        at->file, at->file);
 	else
-		log_err("the first key of the key command is current already; to rotate, make a host key with `ddb "
-		        "encrypt new-key -`, and have the command print it first");
+		log_err("the first key that the key command prints is already in use.  To rotate, create a host key "
+		        "with `ddb encrypt new-key -`, and have the key command print the new key first");
 	return DDB_EXIT_NEGATIVE;
 }
 

@@ -40,7 +40,7 @@ static int read_keys(struct edit *e, const char *path, const struct stat *st)
 	bool ok = (S_ISREG(st->st_mode) && st->st_size == 0) || host_keys_fetch(&at, &e->old, &why);
 
 	if (!ok)
-		log_err("%.*s; it was not changed", BYTES_ARG(why));
+		log_err("%.*s; the key file was not changed", BYTES_ARG(why));
 	host_keys_source_fini(&at);
 	buf_fini(&why);
 	return ok ? 0 : DDB_EXIT_USAGE;
@@ -126,8 +126,9 @@ static int check_has_current(const char *path, const char *home)
 	bool ok = !ours || (encrypt_source_fetch(&s, &unused) && key_tally_has(&s.keys, current));
 
 	if (!ok)
-		log_err("%s is encrypted with the key " KEYRING_ID ", which its key file %s does not contain; no key "
-		        "was made; restore the file from your copy first",
+		log_err("%s is encrypted with the key " KEYRING_ID
+		        ", which its key file %s does not contain, so no key was created; restore the file from your "
+		        "copy first",
 		        home, current, path);
 	encrypt_source_fini(&s);
 	buf_fini(&unused);
@@ -144,7 +145,7 @@ int encrypt_key_file_add(const char *file, const char *home, uint64_t *key, size
 	privilege_end(&turn);
 	code = path != NULL ? encrypt_source_check_place(path, home) : DDB_EXIT_USAGE;
 	if (path == NULL)
-		log_err("the key file %s cannot be made: %m", file);
+		log_err("the key file %s cannot be created: %m", file);
 	if (code == 0)
 		code = check_has_current(path, home);
 	turn = privilege_for_file(file);

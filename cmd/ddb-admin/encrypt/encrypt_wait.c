@@ -38,9 +38,9 @@ static int say_not_taken(const struct encrypt_census_host *h)
 {
 	if (h->plain || h->writing.n > 0)
 		log_err("the nodes have not loaded the key " KEYRING_ID
-		        ", and %s/log/node-*.log says why; they must be able to read the key file, or to run the key "
-		        "command in their own environment; until then archiving may be stopped; fix that, and run `ddb "
-		        "encrypt on` again",
+		        ", and %s/log/node-*.log says why.  Archiving may be stopped until the nodes can read the key "
+		        "file, or run the key command in their own environment.  Fix the cause, and run `ddb encrypt "
+		        "on` again",
 		        h->key, h->home);
 	else
 		log_err("%s; see `ddb status`, and then run `ddb encrypt on` again",

@@ -154,7 +154,7 @@ static int read_merged(struct kit_job *j)
 
 	if (code != 0 || is_of_this_cluster(j, &j->merged))
 		return code;
-	log_err("--merge: %s is the kit of another cluster; keep it, or add its keys with `ddb kit load`",
+	log_err("--merge: %s is the kit of another cluster; keep it separate, or add its keys with `ddb kit load`",
 	        document_name(j->merge));
 	return DDB_EXIT_USAGE;
 }
@@ -219,8 +219,8 @@ static int mark_saved(struct kit_job *j)
 	config_edit_open(&e, j->home, &j->cluster);
 	code = config_edit_run(&e, "kit", plan_mark, &j->own);
 	if (!e.changed)
-		log_warn("the kit is written, but the cluster has not recorded that; save it again when the cluster is "
-		         "available");
+		log_warn("the kit is written, but the cluster has not recorded that a kit was saved; save the kit "
+		         "again when the cluster is available");
 	config_edit_close(&e);
 	return code == 0 ? 0 : DDB_EXIT_INCOMPLETE;
 }

@@ -371,7 +371,7 @@ static int list_certs(const char *home, bool json)
 	int code;
 
 	if (!home_has(home, "tls/ca.pem") && !home_has(home, "tls/host.pem")) {
-		log_err("%s has no certificates; `ddb cert` makes the authority, `ddb cert host` the others", home);
+		log_err("%s has no certificates; create them with `ddb cert`, and then `ddb cert host`", home);
 		return DDB_EXIT_NEGATIVE;
 	}
 	if (json)

@@ -123,8 +123,8 @@ static int check_setting(const struct job *j, bool adds)
 	value = settings_list_get(&stored, settings_info(SETTING_NODES)->name);
 	decides = value != NULL && !(adds && settings_is_auto(value));
 	if (decides)
-		log_err("%s: the setting nodes is %s, and decides which nodes this home has; change it, or first run "
-		        "`ddb config unset nodes`",
+		log_err("%s: the setting nodes is %s, and decides which nodes this home has; change that setting, or "
+		        "first run `ddb config unset nodes`",
 		        j->name, value);
 	settings_list_fini(&stored);
 	return decides ? DDB_EXIT_NEGATIVE : 0;
@@ -368,7 +368,7 @@ static bool has_earlier_autoadmin(struct job *j)
 static int refuse_early_drain(const struct job *j, const char *why)
 {
 	log_err("%s: %s, which may lose writes in a drain, because an autoadmin from before format level %u removes "
-	        "replicas too early; upgrade ddb-autoadmin first, or accept that with --force",
+	        "replicas too early; upgrade ddb-autoadmin first, or accept the risk with --force",
 	        j->name, why, LEVEL_COMPLETE_DRAINS);
 	return DDB_EXIT_NEGATIVE;
 }

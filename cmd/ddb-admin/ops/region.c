@@ -427,8 +427,8 @@ static int mend(void *job)
 	char *other = home_region_of(j->home, j->peer);
 
 	if (other == NULL && !cluster_peer(&j->cluster, j->peer)->cut)
-		log_info("note: this region has not cut the link; if %s has, run `ddb region mend %s` there", j->peer,
-		         j->cluster.region);
+		log_info("note: this region has not cut the link; if %s cut it, run `ddb region mend %s` there",
+		         j->peer, j->cluster.region);
 	free(other);
 	return edit_both(j, mark_mended);
 }

@@ -142,8 +142,8 @@ static int check(const struct rescue *r)
 	}
 	if (others_answer(r)) {
 		log_err("use a rescue only if the other hosts are lost for good, as it discards data that only they "
-		        "have; start this host with `ddb up`, or if the cluster has no quorum even then, stop the "
-		        "others first");
+		        "have.  Start this host with `ddb up` instead.  If the cluster still has no quorum, stop the "
+		        "other hosts before a rescue");
 		return DDB_EXIT_NEGATIVE;
 	}
 	return 0;
@@ -235,9 +235,9 @@ static int print_report(const struct rescue *r, const char *dir)
 static int confirm(const struct rescue *r, bool has_losses)
 {
 	if (has_losses && !r->accept_loss) {
-		log_err("this host is missing the parts of tables listed in the report; if other hosts still have "
-		        "their disks, start all hosts, or rescue one that has these parts; or use --accept-loss to "
-		        "continue without them");
+		log_err("this host is missing the parts of tables listed in the report.  If other hosts still have "
+		        "their disks, start all hosts, or rescue one that has these parts.  To continue without that "
+		        "data, use --accept-loss");
 		return DDB_EXIT_INCOMPLETE;
 	}
 	if (r->yes || r->dry_run)
@@ -261,8 +261,8 @@ static void fence_archive(const char *home)
 
 	if (home_has(home, HOME_RESCUE_FENCE) && cluster_load(home, &c) == 0 && c.archive.url != NULL &&
 	    home_read_line(home, HOME_RESCUE_PREDECESSOR, id, sizeof id) && run_archive(home, words) != 0)
-		log_warn("the archive %s is not fenced yet, so old hosts can still write to it; the new cluster fences "
-		         "it as soon as it runs and reaches it",
+		log_warn("the archive %s is not fenced yet, so old hosts can still write to it; the new cluster will "
+		         "fence the archive as soon as it can reach it",
 		         c.archive.url);
 	cluster_fini(&c);
 }

@@ -119,7 +119,7 @@ static bool issue_certificate(const char *stage, const struct names *names)
 	              NULL, &status) == 0 &&
 	    status == 0)
 		return true;
-	log_err("%s: `ddb cert host %s` has failed there; is the disk full?", stage, names->v[0].host);
+	log_err("directory %s: `ddb cert host %s` has failed there; is the disk full?", stage, names->v[0].host);
 	return false;
 }
 

@@ -249,7 +249,7 @@ static int ask_until_over(struct attempt *a)
 		log_err("not admitted: %.*s; it is safe to repeat the command", BYTES_ARG(a->why));
 	else if (e->is_init)
 		log_err("%.*s; a new cluster starts only when `ddb join` waits on all other hosts named in --via; run "
-		        "it there",
+		        "`ddb join` on each of them",
 		        BYTES_ARG(a->why));
 	else
 		log_err("no host of the cluster can be reached: %.*s; check that ddb runs there and that the port is "

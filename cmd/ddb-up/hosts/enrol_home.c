@@ -163,7 +163,7 @@ static void warn_of_node_name(const struct cluster *c, const char *name)
 		return;
 	stem = mem_copy(name, (size_t)(dot - name));
 	if (cluster_host(c, stem) != NULL)
-		log_warn("the name %s looks like that of a node of host %s; to change it, remove this host, and join "
+		log_warn("the name %s looks like that of a node of host %s; to rename this host, remove it, and join "
 		         "with another --name",
 		         name, stem);
 	free(stem);
@@ -218,7 +218,7 @@ int enrol_home_check(struct enrol *e, const struct cluster *c)
 	if (n == NULL || !join_list_host_of(bytes_str(n->addr), &at) || !is_of_token(e)) {
 		log_err("%s is the home of another cluster; %s", e->home,
 		        e->up.for_service
-		                ? "if nobody needs that one, run `systemctl stop ddb`, and empty the directory"
+		                ? "if nobody needs that cluster, run `systemctl stop ddb`, and empty the directory"
 		                : "choose a new one with --home or DDB_HOME");
 		return DDB_EXIT_USAGE;
 	}

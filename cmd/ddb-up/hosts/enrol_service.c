@@ -57,8 +57,8 @@ void enrol_service_check(const struct enrol *e, const struct opt_usage *usage)
 	if (e->up.guard.any_key)
 		opt_fail(usage, "--service cannot be combined with --any-key, which is never stored");
 	if (strcmp(e->home_wanted, HOME_INSTALLED) != 0 && !file_is_same(e->home_wanted, HOME_INSTALLED))
-		opt_fail(usage,
-		         "--service has its home in " HOME_INSTALLED "; leave out --home, and mount the disk there");
+		opt_fail(usage, "--service always uses the home " HOME_INSTALLED
+		                "; leave out --home, and mount the disk there");
 	if (privilege_caller() != 0)
 		opt_fail(usage, "--service enables systemd units; run it as root");
 	if (!home_installed_has_systemd())
@@ -72,7 +72,7 @@ void enrol_service_suggest(const struct enrol *e)
 	    home_installed_has_units(HOME_INSTALLED))
 		log_warn("without --service the home is ~/.ddb, %sand nothing starts this host at boot; see "
 		         "ddb-service(7)",
-		         e->up.encryption.given.file != NULL ? "no key file is made, " : "");
+		         e->up.encryption.given.file != NULL ? "no key file is created, " : "");
 }
 
 /* --- before the first start */

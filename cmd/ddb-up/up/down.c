@@ -52,8 +52,9 @@ static int stop_supervisor(const char *home, bool all, struct compat_process *p,
 	int code = DDB_EXIT_DONE;
 
 	if (compat_process_signal(p, SIGTERM) != 0 && errno != ESRCH) {
-		log_err("process %d runs %s, and cannot be stopped: %m; run this command as its user", (int)p->pid,
-		        home);
+		log_err("process %d runs the cluster of %s, and cannot be stopped: %m; run this command as the user "
+		        "who owns that process",
+		        (int)p->pid, home);
 		code = DDB_EXIT_USAGE;
 	} else if (!compat_process_wait(p, wait_ms)) {
 		log_err("process %d is still stopping; its log is in %s%s", (int)p->pid,

@@ -50,8 +50,8 @@ int up_flush_report(const char *home)
 	hosts = cluster_load(home, &c) == 0 && here_lacks_some(home, &c) && c.hosts_n != 1;
 	cluster_fini(&c);
 	if (hosts) {
-		log_warn("this host could not archive the last writes: %s.  The other hosts archive them if a majority "
-		         "is running, or else after the next start",
+		log_warn("this host could not archive the last writes: %s.  If a majority of the hosts is running, "
+		         "they archive these writes; otherwise that happens after the next start",
 		         why);
 		return DDB_EXIT_DONE;
 	}

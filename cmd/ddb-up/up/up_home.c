@@ -243,8 +243,8 @@ static int check_nodes(const struct up *u)
 	}
 	if (nodes == fewest)
 		return 0;
-	log_err("--nodes %zu: %s already has %zu node(s) per zone; start it without --nodes, and run `ddb config set "
-	        "nodes %zu`",
+	log_err("--nodes %zu: the number of nodes per zone in %s is already %zu; start the cluster without --nodes, "
+	        "and run `ddb config set nodes %zu`",
 	        nodes, u->home, fewest, nodes);
 	return DDB_EXIT_USAGE;
 }
@@ -293,7 +293,7 @@ static int check_isolation(const struct up *u)
 		         "regions share its tables",
 		         u->home);
 	if (u->cluster.isolated && u->shared_db)
-		log_warn("with -sharedDb, tables that were created in %s without it are hidden, but not deleted",
+		log_warn("with -sharedDb, tables created in %s without that option are hidden, but not deleted",
 		         u->home);
 	return 0;
 }
@@ -376,7 +376,7 @@ int up_home_prepare(struct up *u)
 		if (code == 0)
 			code = make_cluster(u, u->replicas != 0 ? u->replicas : 3);
 		if (code == 0 && up_service_is(getpid()))
-			log_warn("%s had no cluster, so ddb makes a new, empty one; to join another instead, run "
+			log_warn("%s had no cluster, so ddb creates a new, empty one; to join another cluster, run "
 			         "`systemctl stop ddb`, empty that directory, and run `ddb join TOKEN --service`",
 			         u->home);
 		break;
@@ -392,8 +392,8 @@ int up_home_prepare(struct up *u)
 	if (code == 0)
 		code = add_gac(u);
 	if (code == 0 && u->replicas != 0 && (cluster_replicas(&u->cluster) == 3) != (u->replicas == 3)) {
-		log_err("--replicas %u: %s has %s replica(s), which is fixed at the first start; omit the option.  The "
-		        "number grows to 3 once three zones have a node (`ddb node add`)",
+		log_err("--replicas %u: the number of replicas in %s is %s, and is fixed at the first start; omit the "
+		        "option.  The number grows to 3 once three zones have a node (`ddb node add`)",
 		        (unsigned)u->replicas, u->home,
 		        u->replicas == 1                     ? "3"
 		        : cluster_replicas(&u->cluster) == 1 ? "1"

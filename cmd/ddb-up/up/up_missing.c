@@ -119,8 +119,8 @@ void up_missing_tell(const struct up *u)
 
 	up_missing_show_logs(u);
 	up_missing_list(u, &who);
-	log_err("%.*s did not start, but the other processes keep running.  Fix the cause: the supervisor keeps "
-	        "trying, and `ddb status%s` shows the result",
+	log_err("%.*s did not start, but the other processes keep running.  The supervisor keeps trying, so fix the "
+	        "cause, and then check `ddb status%s`",
 	        BYTES_ARG(who), option);
 	buf_fini(&who);
 	free(option);

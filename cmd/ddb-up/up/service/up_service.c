@@ -19,8 +19,8 @@ bool up_service_say_runs(const char *home)
 
 	if (home_supervisor(home, true, &pid) != PIDFILE_HELD || !up_service_is(pid))
 		return false;
-	log_err("%s is in use: ddb.service runs it; for other options, run `ddb config set` and `systemctl restart "
-	        "ddb`",
+	log_err("%s is in use: ddb.service runs it; to change its settings, run `ddb config set` and `systemctl "
+	        "restart ddb`",
 	        home);
 	return true;
 }

@@ -183,7 +183,7 @@ static enum resize_state follow_refusal(struct resize *z, enum result r, struct 
 		why = BYTES_LIT("the active autoadmin is of an earlier version; when every host has this version, run "
 		                "`ddb upgrade finish`");
 	if (r != z->said && why.n > 0 && (!passes || clock_ms() >= z->answered_ms + QUIET_MS)) {
-		log_warn("this host waits to change its number of nodes or routers: %.*s", BYTES_ARG(why));
+		log_warn("this host cannot change its number of nodes or routers yet: %.*s", BYTES_ARG(why));
 		z->said = r;
 	}
 	return passes ? RESIZE_WAITS : RESIZE_REFUSED;
@@ -250,7 +250,7 @@ static void make_steps(const char *home, struct resize_wish wish, bool patient)
 			break;
 	}
 	if (state == RESIZE_WAITS || state == RESIZE_DRAINS)
-		log_warn("this host is still changing its number of nodes or routers; `ddb status` shows them");
+		log_warn("this host is still changing its number of nodes or routers; `ddb status` shows the progress");
 	rpc_close(z.rpc);
 	cluster_fini(&z.cluster);
 }
