@@ -47,7 +47,7 @@ static int adopt_lost(struct archive *a, const struct archive_options *o, const 
 		code = adopt_cluster(a, &old, how->rescued, &tables);
 	log_limit(o->quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
 	if (code == 0)
-		log_info("this cluster has the backups of cluster %s, and the point-in-time history of %zu table%s",
+		log_info("this cluster now has the backups of cluster %s, and the point-in-time history of %zu table%s",
 		         old.id, tables, tables == 1 ? "" : "s");
 	return how->rescued && (code == 0 || code == DDB_EXIT_NEGATIVE) ? end_rescue(a->home) : code;
 }

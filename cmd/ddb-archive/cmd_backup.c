@@ -340,8 +340,8 @@ static int abandon_jobs(struct archive *a, const char *table)
 		log_err("table %s has no pending backup or export", table);
 		return DDB_EXIT_NEGATIVE;
 	}
-	log_warn("table %s can be dropped now, and is deleted if it was DELETING; its unfinished backups and exports "
-	         "may then fail",
+	log_warn("table %s can be dropped now, and a drop that was waiting (DELETING) proceeds; the table's unfinished "
+	         "backups and exports may then fail",
 	         table);
 	return 0;
 }

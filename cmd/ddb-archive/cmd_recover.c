@@ -42,8 +42,8 @@ static int read_access(struct recover *r, const char *attempted)
 	int code = access_object_get(&r->old, &r->access);
 
 	if (code == 0 && r->copy.is_behind && r->access.version < r->copy.access) {
-		log_err("the users, roles and access keys are left out: their latest version, which may have revoked "
-		        "some of them, is missing from this copy of the archive");
+		log_err("the users, roles and access keys are not recovered: their latest version, which may have "
+		        "revoked some of them, is missing from this copy of the archive");
 		access_object_fini(&r->access);
 	} else if (code == 0 && r->access.version == 0 && attempted[0] != '\0' && !r->copy.is_behind) {
 		struct archive older = predecessor_view(&r->old, attempted);
@@ -51,7 +51,7 @@ static int read_access(struct recover *r, const char *attempted)
 		code = access_object_get(&older, &r->access);
 	}
 	if (code == DDB_EXIT_REFUSED && r->plan.n > 0) { /* they have changed since the kit was saved */
-		log_err("the users, roles and access keys are left out, because they cannot be read");
+		log_err("the users, roles and access keys are not recovered, because they cannot be read");
 		access_object_fini(&r->access);
 		r->plan.incomplete = true;
 		code = 0;
@@ -92,8 +92,8 @@ static int check_time(struct recover *r, const struct recover_plan_table *s)
 		                  : history_check(&r->old, &s->coverage, bytes_str(s->name), COVERAGE_CLOCK, p->time);
 	timestamp_print(&end, is_late ? s->common : torn->from);
 	if (is_late)
-		log_err("--to-time: the archive gives the tables no common time later than %.*s; --apart restores "
-		        "each table to its own latest time",
+		log_err("--to-time: the latest time to which all tables can be restored is %.*s; give that time, or "
+		        "--apart to restore each table to its own latest time",
 		        BYTES_ARG(end));
 	else
 		log_err("part of a transaction across tables may be missing because of a gap in the archive; give "
@@ -114,9 +114,9 @@ static void warn_of_intact_tables(const struct recover_plan *p)
 			with_backups += recover_plan_backup(s, s->wanted) > s->time;
 		}
 	if (tables > 0)
-		log_err("intact tables are also restored to the earlier time of an incomplete table, so that "
-		        "transactions across tables stay atomic (%zu in all, %zu with a later backup); to keep their "
-		        "later writes, give --apart, after dropping any that are already recovered",
+		log_err("intact tables (%zu in all, %zu with a later backup) are also restored to the earlier time of "
+		        "an incomplete table, to keep transactions atomic. To get their later writes, drop those that "
+		        "are already recovered, and run this again with --apart",
 		        tables, with_backups);
 }
 
@@ -219,14 +219,15 @@ static const char *recover_table(struct recover *r, struct recover_plan_table *s
 	if (s->how == RECOVER_PLAN_CREATED_LATER || s->how == RECOVER_PLAN_DROPPED)
 		return s->how == RECOVER_PLAN_DROPPED ? "not needed" : "made later";
 	if (s->how == RECOVER_PLAN_NONE) {
-		log_err("table %s (%" PRIu64 ") is left out: %s", s->name != NULL ? s->name : "?", s->coverage.table,
+		log_err("table %s (%" PRIu64 ") is not recovered: %s", s->name != NULL ? s->name : "?",
+		        s->coverage.table,
 		        s->name == NULL ? "its definition is damaged or missing"
 		        : s->is_cut     ? "the archive has no complete backup or history of it"
 		                        : "the archive has no snapshot or backup of it that is early enough");
 	} else if (control_plane_table(&r->old, s->as, 0) == CONTROL_PLANE_PRESENT) {
 		if (r->plan.names_n == 0 && strcmp(s->as, CANARIES_TABLE) == 0)
 			return leave_out(s, "not needed");
-		log_err("table %s is left out: this cluster already has a table of that name", s->as);
+		log_err("table %s is not recovered: this cluster already has a table of that name", s->as);
 	} else if (s->how == RECOVER_PLAN_PEERS) {
 		if (restore_one(r, s) == 0)
 			return r->dry ? "planned" : "filling";
@@ -244,8 +245,8 @@ static const char *recover_table(struct recover *r, struct recover_plan_table *s
 		if (code == 0)
 			return is_whole && !s->partial ? "recovered" : "recovered in part";
 		if (code == DDB_EXIT_NEGATIVE)
-			log_err("table %s is left out; if an object is damaged, `ddb-archive verify --cluster %s%s%s` "
-			        "shows which times cannot be restored; give an earlier time with --to-time",
+			log_err("table %s is not recovered. If an object is damaged, `ddb-archive verify --cluster "
+			        "%s%s%s` shows which times cannot be restored; then give an earlier --to-time",
 			        s->as, s->cluster, r->repo != NULL ? " --repo " : "", r->repo != NULL ? r->repo : "");
 	}
 	r->plan.incomplete = true;
@@ -260,9 +261,9 @@ static void warn_of_time(const struct recover *r, const struct recover_plan_tabl
 		log_warn("table %s: the requested time lies in a gap of its archive, so an earlier time is used",
 		         s->name);
 	if (strcmp(s->cluster, r->old.id) != 0)
-		log_warn("table %s: the lost cluster %s%s, so it comes from the archive of cluster %s, without any "
-		         "later writes",
-		         s->name, s->is_cut ? "has left no complete state of it" : "never archived it",
+		log_warn("table %s: the lost cluster %s%s, so the table comes from the archive of cluster %s, without "
+		         "any later writes",
+		         s->name, s->is_cut ? "has no complete archive of it" : "never archived it",
 		         r->plan.time > 0 ? " by that time" : "", s->cluster);
 	if (s->recovery && s->coverage.dropped == 0 && !s->earlier && s->common != UINT64_MAX &&
 	    s->how != RECOVER_PLAN_COMMON_TIME && !r->plan.apart)
@@ -301,7 +302,8 @@ static int bring_back_access(struct recover *r)
 	if (r->access.version == 0)
 		return 0;
 	if (r->access.damaged)
-		log_err("%s is damaged or missing, so the users, roles and access keys are left out", r->access.name);
+		log_err("%s is damaged or missing, so the users, roles and access keys are not recovered",
+		        r->access.name);
 	else
 		code = recover_access(&r->old, &r->access,
 		                      &(struct recover_access_options){ r->access_key, r->merge, r->dry });
@@ -329,7 +331,7 @@ static int recover_tables(struct recover *r)
 	report_sort(&report);
 	ended = report_end(&report);
 	if (dropped > 0)
-		log_warn("%zu dropped table%s only listed; to restore one, give its name; for all, give --dropped",
+		log_warn("%zu dropped table%s not recovered; to recover one, give its name; for all, give --dropped",
 		         dropped, dropped == 1 ? " is" : "s are");
 	if (code == 0 && later == r->plan.n)
 		code = archive_error(&r->old, DDB_EXIT_WINDOW, "--to-time: all tables were created later");

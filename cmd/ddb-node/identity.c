@@ -63,7 +63,7 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 		return DDB_EXIT_USAGE;
 	}
 	if (memcmp(id->cluster, cluster, 16) != 0) {
-		log_err("%s: belongs to another cluster than the cluster file does; the node cannot start", path);
+		log_err("%s: its cluster id differs from the one in the cluster file; the node cannot start", path);
 		return DDB_EXIT_USAGE;
 	}
 	id->number = (uint32_t)number;

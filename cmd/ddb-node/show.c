@@ -336,8 +336,8 @@ int show_rows(const char *path)
 	}
 	if (code != 0 || losses == 0)
 		return code;
-	log_err("%s: the output is incomplete: rows are missing, and some may be outdated or deleted ones; the other "
-	        "replicas may have the rest",
+	log_err("%s: the output is incomplete: rows are missing, and printed rows may be outdated or already deleted; "
+	        "other replicas may have the missing rows",
 	        path);
 	return DDB_EXIT_IO;
 }

@@ -80,11 +80,11 @@ int show_log_each(const char *dir, int (*each)(void *arg, const struct wal_recor
 	if (found.verdict == WAL_CLEAN && found.n == 0 && !found.next_there)
 		found.verdict = WAL_FAILED; /* no file is named like a segment */
 	if (found.verdict == WAL_FAILED)
-		log_err("%s cannot be read to its end, so the newest writes are left out", dir);
+		log_err("%s cannot be read to its end, so the newest writes are not in the output", dir);
 	else if (found.verdict != WAL_CLEAN)
-		log_err("%s is damaged at the positions reported above; the damaged records are left out", dir);
+		log_err("%s is damaged at the positions reported above; the output omits the damaged records", dir);
 	else if (found.torn)
-		log_warn("%s ends in an incomplete record, as after a power cut; it is left out", dir);
+		log_warn("%s ends in an incomplete record, as after a power cut; that record is ignored", dir);
 	*losses += found.verdict != WAL_CLEAN;
 	return 0;
 }

@@ -56,7 +56,7 @@ static void execute_self(const struct held_file *all, size_t n)
 	sigfillset(&signals); /* SIGTERM would take the last copy of the files with it */
 	pthread_sigmask(SIG_SETMASK, &signals, NULL);
 	execv(SPAWN_SELF, args);
-	log_err("%s: files were deleted or replaced, and cannot be restored: " SPAWN_SELF ": %m", armed.id->dir);
+	log_err("%s: files were deleted or replaced, and cannot be restored: exec " SPAWN_SELF ": %m", armed.id->dir);
 	log_queue_exit(DDB_EXIT_IO);
 }
 
@@ -217,7 +217,7 @@ int undelete_run(char **args)
 	}
 	poll(NULL, 0, SETTLE_MS);
 	if (!is_still_member(args[0], args[1], args[2])) {
-		log_err("%s was deleted or moved, or no longer contains node %s", args[0], args[1]);
+		log_err("home %s was deleted or moved, or no longer contains node %s", args[0], args[1]);
 		return DDB_EXIT_IO;
 	}
 	name = mem_fmt("node-%s", args[1]);

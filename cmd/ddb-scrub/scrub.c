@@ -49,7 +49,7 @@ static int load_state(struct scrub *s)
 		code = scrub_file_failure();
 		log_err("%.*s", BYTES_ARG(why));
 	} else if (found < 0 || !state_parse(&s->state, buf_view(&text))) {
-		log_warn("%s: the file is damaged; everything is verified again", path);
+		log_warn("state file %s is damaged, so the scrub verifies everything again", path);
 	}
 	buf_fini(&why);
 	buf_fini(&text);

@@ -131,7 +131,7 @@ static void on_poll(uv_timer_t *t)
 	struct agent *g = t->data;
 
 	if (timeline_has_changed(&g->a)) {
-		log_info("the cluster has a new timeline; the agent exits, so that it is restarted with it");
+		log_info("the cluster has a new timeline; the agent exits, to be restarted on that timeline");
 		uv_timer_stop(t);
 		raise(SIGTERM);
 		return;
@@ -204,7 +204,7 @@ static void on_cluster_file(void *arg)
 	describe_archive(g, &g->file.now, &now);
 	if (g->archive.n > 0 && !bytes_eq(buf_view(&now), buf_view(&g->archive)) &&
 	    home_has(g->d.home, SETTINGS_COPY_DOCUMENT) && is_polling(g)) {
-		log_info("the cluster's archive has changed; the agent exits, so that it is restarted with it");
+		log_info("the cluster's archive has changed; the agent exits, to be restarted with the new archive");
 		buf_clear(&g->archive);
 		raise(SIGTERM);
 	}

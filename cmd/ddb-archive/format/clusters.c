@@ -78,8 +78,8 @@ int clusters_need_own(struct archive *a, const struct archive_options *o)
 	for (size_t i = 0; i < c.n; i++)
 		buf_fmt(&ids, "%s%s", i > 0 ? ", " : "", c.v[i].view.id);
 	if (code == 0 && !c.has_own && c.n > 0) {
-		log_err("--repo %s has no archive of this cluster, only of %.*s; give that cluster's --home, or see "
-		        "what it has with ddb-archive recover --dry-run",
+		log_err("--repo %s has no archive of this cluster, only of %.*s; give that cluster's --home, or list "
+		        "its tables with `ddb-archive recover --dry-run`",
 		        o->repo, BYTES_ARG(ids));
 		code = DDB_EXIT_NEGATIVE;
 	}
@@ -133,7 +133,7 @@ static bool is_unused(const struct clusters *c, struct listed_cluster *x)
 	          predecessor_origins(&x->view, &origin, &origins) == 0 && origins == 0;
 
 	if (is)
-		log_warn("cluster %s is left out, because it has no tables", x->view.id);
+		log_warn("ignoring the archive of cluster %s, because it has no tables", x->view.id);
 	free(origin);
 	free(prefix);
 	return is;
@@ -155,7 +155,7 @@ static bool is_replaced(const struct clusters *c, struct listed_cluster *x)
 		    fate == PREDECESSOR_WENT_ON)
 			continue;
 		if (fate == PREDECESSOR_SILENT)
-			log_warn("cluster %s is left out, because %s has replaced it; if that recovery was a "
+			log_warn("ignoring cluster %s, because cluster %s has replaced it; if that recovery was a "
 			         "rehearsal, give --cluster %s",
 			         x->view.id, o->view.id, x->view.id);
 		return true;
@@ -177,7 +177,8 @@ static bool is_locked(const struct clusters *c, struct listed_cluster *x)
 		            (info.is_legacy ? repo_key(c->a->repo) : info.key_id) != KEYRING_NONE;
 	if (!opens_one || folder_try_refresh(&x->view) != REPO_NO_KEY)
 		return false;
-	log_warn("cluster %s is left out, and may have later writes: %s", x->view.id, repo_why(x->view.repo));
+	log_warn("ignoring the archive of cluster %s, which may have newer writes but cannot be decrypted: %s",
+	         x->view.id, repo_why(x->view.repo));
 	return true;
 }
 
@@ -246,11 +247,11 @@ static int choose_one(const struct clusters *c, const struct archive_options *o,
 	if (c->n > 1)
 		log_err("the repository has several clusters: name one with --cluster");
 	else if (o->repo != NULL)
-		log_err("--repo %s has no archive of another cluster; give the directory that contains the folder "
-		        "named after the cluster's id (32 hexadecimal digits)",
+		log_err("--repo %s contains no lost cluster's archive; give the parent directory of the folder that is "
+		        "named after the lost cluster's id (32 hexadecimal digits)",
 		        o->repo);
 	else
-		log_err("the repository has no other cluster's archive: load the lost one's recovery kit with "
+		log_err("the repository contains no lost cluster's archive; load the lost cluster's recovery kit with "
 		        "`ddb kit load`, or name its archive with --repo");
 	for (struct listed_cluster *x = c->v; x < c->v + c->n; x++) {
 		char *line = describe_cluster(x);

@@ -135,7 +135,8 @@ static int claim(const struct archive *a, struct bytes table, uint64_t renewed)
 	case RESULT_CONFLICT:
 		return archive_error(a, DDB_EXIT_BUSY, "table %.*s: another host is filling it", BYTES_ARG(table));
 	case RESULT_IN_USE:
-		log_warn("table %.*s: another host has filled it, so this restore or import stops", BYTES_ARG(table));
+		log_warn("table %.*s: another host has finished this restore or import, so this host stops",
+		         BYTES_ARG(table));
 		return DDB_EXIT_INCOMPLETE;
 	case RESULT_NO_TABLE:
 		return archive_error(a, DDB_EXIT_NEGATIVE, "table %.*s was dropped while it was restored",

@@ -158,7 +158,7 @@ int key_usage_count(struct archive *a, struct cron *cron, struct key_usage *out)
 	*out = (struct key_usage){ .began = 0 };
 	if (key_usage_awaits_adoption(a)) {
 		log_err("the objects cannot be counted yet: this cluster has a new timeline, and has not adopted its "
-		        "old archive; it does so once it is running, so check `ddb status`, and try again");
+		        "old archive. A running cluster does so automatically; check `ddb status`, and try again");
 		return DDB_EXIT_BUSY;
 	}
 	code = cron_begin_count(cron);

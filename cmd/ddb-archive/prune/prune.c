@@ -283,9 +283,9 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 		if (folder_is_full(a))
 			code = make_room(&p, prune_apply);
 		if (folder_is_full(a))
-			log_err("prune: the repository is still full, so the manifest may name objects that are "
-			        "deleted; raise its quota, shorten --keep-within or add --delete-backup, and run prune "
-			        "again");
+			log_err("prune: the repository is still full, so the manifest may still list deleted objects; "
+			        "raise the repository's quota, shorten --keep-within or add --delete-backup, and run "
+			        "prune again");
 	}
 	left = report_leftovers(&p, a);
 	free(p.folder);

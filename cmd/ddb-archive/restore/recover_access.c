@@ -131,7 +131,7 @@ static bool may_add(struct recovering *r, const struct access_record *record)
 	if (r->o->merge) {
 		log_warn("%s %.*s", r->o->dry_run ? "would add" : "adding", BYTES_ARG(name));
 	} else {
-		log_err("%.*s is left out", BYTES_ARG(name));
+		log_err("%.*s is not recovered", BYTES_ARG(name));
 		r->withheld++;
 	}
 	buf_fini(&name);
@@ -146,7 +146,8 @@ static int add_record(struct recovering *r, const struct access_record *record)
 	if (!may_add(r, record))
 		return 0;
 	if (!access_record_encode(record, &item, why)) {
-		log_err("%s %.*s is left out: %s", access_record_kind_name(record->kind), BYTES_ARG(record->name), why);
+		log_err("%s %.*s is not recovered: %s", access_record_kind_name(record->kind), BYTES_ARG(record->name),
+		        why);
 		r->incomplete = true;
 		return 0;
 	}
@@ -192,8 +193,8 @@ static void keep_own(struct recovering *r, const struct access_record *old, stru
 
 	if (access_record_decode(own_item, &own, why) && bytes_eq(own.id, old->id) && bytes_eq(own.user, old->user))
 		return;
-	log_err("%s %.*s is left out%s: this cluster already uses that name", access_record_kind_name(old->kind),
-	        BYTES_ARG(old->name), old->kind == ACCESS_USER ? " with its access keys" : "");
+	log_err("%s %.*s is not recovered%s: this cluster already uses that name", access_record_kind_name(old->kind),
+	        BYTES_ARG(old->name), old->kind == ACCESS_USER ? ", nor are its access keys" : "");
 	r->incomplete = true;
 	if (old->kind == ACCESS_USER)
 		MEM_PUSH(r->taken, r->ntaken, old->name);
@@ -240,11 +241,11 @@ static void tell_outcome(const struct recovering *r)
 	log_warn("%s %zu user%s, %zu role%s and %zu key%s", r->o->dry_run ? "would recover" : "recovered", users,
 	         plural(users), roles, plural(roles), keys, plural(keys));
 	if (r->withheld > 0)
-		log_err("some users, roles or access keys are left out, because this cluster has had its own and may "
-		        "have deleted these on purpose; to add them anyway, run this again with --no-tables --merge");
+		log_err("some users, roles or access keys are not recovered, because they may have been deleted from "
+		        "this cluster on purpose; to add them anyway, run this again with --no-tables --merge");
 	if (r->unsealable > 0)
-		log_err("left out %zu key%s, because recovering access keys requires the lost "
-		        "cluster's " ACCESS_SEAL_FILE " (fingerprint %.*s); "
+		log_err("cannot recover %zu access key%s without the lost cluster's " ACCESS_SEAL_FILE
+		        " (fingerprint %.*s); "
 		        "run this again with --no-tables --merge --access-key FILE, or make new keys with "
 		        "`ddb key create`",
 		        r->unsealable, plural(r->unsealable), BYTES_ARG(r->k->fingerprint));

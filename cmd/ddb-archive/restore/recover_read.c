@@ -325,17 +325,17 @@ static const struct source *take_tables(const struct sources *all)
 			if (!f->v[i].is_continued)
 				take_table(all, f, &f->v[i], f == all->v || has_time || is_attempt);
 		if (is_attempt && f->link.is_partial && !has_time) {
-			log_err("cluster %s was recovered from an incomplete copy of %s, and is missing some of its "
-			        "writes; if that recovery was only an attempt, complete the copy, and recover into a "
-			        "new cluster with --cluster %s",
+			log_err("cluster %s was recovered from an incomplete copy of the archive of %s, so some writes "
+			        "are missing; if that recovery was only an attempt, complete the copy, and recover "
+			        "into a new cluster with --cluster %s",
 			        all->v->link.id, f->link.id, f->link.id);
 			all->p->incomplete = true;
 		}
 		is_attempt = (f == all->v || is_attempt) && !f->was_in_service;
 		if (f->lacking > 0 && all->p->names_n == 0) {
-			log_err("%zu of the tables are left out: only cluster %s has archived them, and its folder in "
-			        "this repository is missing or unreadable; copy the folder here, or recover them with "
-			        "--repo URL --cluster %s",
+			log_err("%zu of the tables are not recovered: only cluster %s has archived them, and its "
+			        "folder in this repository is missing or unreadable; copy the folder here, or recover "
+			        "them with --repo URL --cluster %s",
 			        f->lacking, f->link.id, f->link.id);
 			all->p->incomplete = true;
 		}

@@ -74,14 +74,14 @@ static int check_membership(const struct archive *a, const char *name, const str
 		if (p.silent[i] != NULL && !p.gone[i])
 			silent = p.silent[i];
 	if (silent != NULL && !p.removed)
-		log_err("table %s is left out: it is global, and all its other regions must confirm that this region "
-		        "is still a member: %s; recover it again when that region responds or has been "
+		log_err("table %s is not recovered: it is global, and all its other regions must confirm that this "
+		        "region is still a member (%s). Recover it again when that region responds or has been "
 		        "removed" OR_PLAIN,
 		        name, silent);
 	else if (p.removed || !p.member)
-		log_err("table %s is left out: the other regions have removed this replica, or have lost the table; "
-		        "run `ddb replica %s add %s` in a region that has it, or restore the archived items as a "
-		        "plain table with --plain",
+		log_err("table %s is not recovered: the other regions have removed this replica, or have lost the "
+		        "table; run `ddb replica %s add %s` in a region that has it, or restore the archived items as "
+		        "a plain table with --plain",
 		        name, name, a->cluster.region);
 	else
 		code = 0;
@@ -98,8 +98,8 @@ static int check_region(const struct archive *a, const char *name, struct bytes 
 
 	global_init(&g, definition);
 	if (!bytes_is(g.region, a->cluster.region)) {
-		log_err("table %s is left out: it is the replica of a global table in region %.*s, and this cluster "
-		        "is region %s" OR_PLAIN,
+		log_err("table %s is not recovered: it is the replica of a global table in region %.*s, and this "
+		        "cluster is region %s" OR_PLAIN,
 		        name, BYTES_ARG(g.region), a->cluster.region);
 		return DDB_EXIT_NEGATIVE;
 	}
@@ -107,8 +107,8 @@ static int check_region(const struct archive *a, const char *name, struct bytes 
 		char *region = mem_copy(m->region.p, m->region.n);
 
 		if (global_is_peer(&g, m) && cluster_peer(&a->cluster, region) == NULL) {
-			log_err("table %s is left out: it is global, and this cluster does not know its region %s; "
-			        "run `ddb region add %s URL`, and then recover it again" OR_PLAIN,
+			log_err("table %s is not recovered: it is global, and this cluster does not know its region "
+			        "%s; run `ddb region add %s URL`, and then recover it again" OR_PLAIN,
 			        name, region, region);
 			code = DDB_EXIT_NEGATIVE;
 		}

@@ -98,7 +98,7 @@ static int check_owner_is_gone(struct archive *a, const char *folder, const char
 	if (code != 0 || life != SUCCESSION_ALIVE)
 		return code;
 	log_err("nothing has changed: the cluster that owns the archive %s still runs, and would lose its backups to "
-	        "this one; stop it for good, or give --force",
+	        "this one; stop that cluster for good, or give --force",
 	        folder);
 	return DDB_EXIT_NEGATIVE;
 }

@@ -12,7 +12,7 @@ void lease_lost(struct autoadmin *a)
 {
 	if (!a->lease->held)
 		return;
-	log_warn("no longer active: the lease may have expired, or the copy of the catalogue may be stale");
+	log_warn("this autoadmin is no longer active: its lease may have expired, or its catalogue copy may be stale");
 	a->lease->held = false;
 	a->lease->loaded = false;
 	a->lease->lost(a);

@@ -146,8 +146,8 @@ static bool was_truncated(struct holding *h)
 		return false;
 	h->bytes = st.st_size;
 	if (h->bytes < before)
-		log_err("%s was truncated; the node is replacing its write-ahead log; if it stops before that is done, "
-		        "it must copy all its data from other replicas",
+		log_err("%s was truncated, so the node is replacing its write-ahead log. If the node stops before that "
+		        "is done, it must copy all its data from other replicas",
 		        h->file.name);
 	return h->bytes < before;
 }

@@ -251,7 +251,7 @@ static struct group *make_child(struct node *n, struct group *g, uint64_t slot, 
 	replica_state_set_rows(n, c, ROWS_UNBORN);
 	group_describe(n, c, WAL_SEGMENT_GROUP, 0);
 	n->creating++;
-	log_info("group %llu: made by the split of group %llu at slot %llu", (unsigned long long)c->id,
+	log_info("group %llu: created by the split of group %llu at slot %llu", (unsigned long long)c->id,
 	         (unsigned long long)g->id, (unsigned long long)slot);
 	return c;
 }

@@ -498,8 +498,8 @@ int rescue_run(const char *home)
 	code = attempt(home, false);
 	if (code != AGAIN_WITH_ALL_STORES)
 		return code;
-	log_warn("some key ranges are missing on the usable nodes, so the rescue starts again, with the stores of the "
-	         "nodes that were left out; to exclude such a node, move its directory out of %s",
+	log_warn("some key ranges are missing on the usable nodes, so the rescue starts again, and also reads the "
+	         "stores of nodes with an incomplete log; to exclude such a node, move its directory out of %s",
 	         home);
 	return attempt(home, true);
 }

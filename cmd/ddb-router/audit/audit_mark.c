@@ -44,14 +44,15 @@ void audit_mark_open(struct audit_mark *m, const char *home)
 		free(path);
 	}
 	if (m->fd < 0)
-		log_warn("%s: %m; if this router crashes, the audit log will not show that lines may be missing", dir);
+		log_warn("cannot create a crash marker in %s: %m; the audit log will not report a crash of this router",
+		         dir);
 	free(dir);
 }
 
 void audit_mark_sync(const struct audit_mark *m)
 {
 	if (m->fd >= 0 && (file_sync_fd(m->fd) != 0 || file_sync_parent(m->path) != 0))
-		log_warn("%s: %m; after a power cut, the audit log may not show that lines are missing", m->path);
+		log_warn("cannot sync crash marker %s: %m; a power cut may lose audit records unnoticed", m->path);
 }
 
 void audit_mark_close(struct audit_mark *m, bool all_written)
@@ -59,7 +60,7 @@ void audit_mark_close(struct audit_mark *m, bool all_written)
 	if (m->fd < 0)
 		return;
 	if (all_written && ftruncate(m->fd, 0) != 0)
-		log_warn("%s: %m; the audit log will show this stop as a crash", m->path);
+		log_warn("cannot clear crash marker %s: %m; the audit log will show this stop as a crash", m->path);
 	close(m->fd);
 	free(m->path);
 }

@@ -222,7 +222,7 @@ static void leave_out_lost(struct load *l)
 		if (run->number >= LSM_JOB_HOLE_FIRST)
 			holes++;
 		else
-			log_warn("%s/%s is missing; its rows are left out", l->s->dir, run->file);
+			log_warn("%s/%s is missing; its rows are not in the output", l->s->dir, run->file);
 		manifest_run_fini(run);
 		free(l->run[i]);
 	}

@@ -241,7 +241,7 @@ static bool has_room_for_copies(const struct lsm_saved *v)
 		bytes += v->run[i]->shape.file_bytes;
 	if (!diskfree_of(v->dir, &room) || room.free >= bytes)
 		return true;
-	log_err("%s: the disk is too full to copy its rows; %llu MB must be free", v->dir,
+	log_err("%s: the disk is too full to copy this directory's rows into the store; %llu MB must be free", v->dir,
 	        (unsigned long long)(bytes >> 20) + 1);
 	return false;
 }

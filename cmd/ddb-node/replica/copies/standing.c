@@ -120,10 +120,10 @@ void standing_put_back(struct node *n, uint32_t witness, bool voted)
 	n->standing.witness = witness;
 	become(n, voted ? MSG_STANDING_LATE : MSG_STANDING_PUT_BACK);
 	log_standing(n, n->standing.is);
-	log_err("this node was restored from an older copy of its disk: another node (incarnation %u) has seen newer "
-	        "entries of its log; %s, and will rejoin as a new incarnation when its groups no longer need "
-	        "it; " MANUAL,
-	        witness, voted ? "this node has voted since the restore" : "it does not vote");
+	log_err("this node was restored from an older copy of its disk: its log is missing entries that another node "
+	        "(incarnation %u) has seen in it. This node %s, and will rejoin as a new incarnation when its groups "
+	        "no longer need it; " MANUAL,
+	        witness, voted ? "has voted since the restore" : "does not vote");
 }
 
 static bool was_put_back(const struct node *n, uint32_t replica)
@@ -220,8 +220,8 @@ static void diverge(struct node *n, uint32_t witness, const char *why)
 		return;
 	n->standing.witness = witness;
 	become(n, MSG_STANDING_DIVERGED);
-	log_err("this node's history has diverged from the cluster's: incarnation %u %s; the node does not vote, will "
-	        "put its files aside, and will rejoin as a new incarnation; " MANUAL,
+	log_err("this node's history has diverged from the cluster's: another node (incarnation %u) %s. This node does "
+	        "not vote, will move its files aside, and will rejoin as a new incarnation; " MANUAL,
 	        witness, why);
 }
 
@@ -317,6 +317,6 @@ bool standing_admits(struct node *n, struct group *g, const struct px_msg *m)
 		n->standing.warn_at = n->now + WARN_EVERY_US;
 	}
 	if (m->type == PX_ACCEPT && m->accept.serving)
-		diverge(n, m->from, "leads with other entries");
+		diverge(n, m->from, "is the leader, and has different log entries");
 	return false;
 }

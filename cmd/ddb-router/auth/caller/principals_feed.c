@@ -63,7 +63,7 @@ static void judge_state(struct principals_feed *f)
 	if (then == NULL || (is == PRINCIPALS_UNLOADED && clock_ms() < f->await_until))
 		return;
 	if (is == PRINCIPALS_UNLOADED)
-		log_warn("no autoadmin has responded yet; until then, only the credentials file's access keys work");
+		log_warn("no autoadmin has responded yet, so only the access keys in the credentials file work");
 	f->awaited = NULL;
 	then();
 }
