@@ -216,7 +216,7 @@ says() {
 	says '.sustainable as $all | all(.steps[]; .rate == ($all * .percent / 100 | floor) and .requests + .overruns == (.rate / 5 | ceil))'
 	says '.p99_ratio - .steps[6].p99_us / .steps[0].p99_us | fabs < 0.01'
 	assert_equal "$stderr" "ddb: the chart is in ddb-sweep.svg"
-	grep -q "Latency from 10 % to 70 % of $(jq .sustainable <<<"$output") requests a second<" ddb-sweep.svg
+	grep -q "Latency from 10 % to 70 % of $(jq .sustainable <<<"$output") requests per second<" ddb-sweep.svg
 	rm ddb-sweep.svg
 	run -0 ddb bench --table swept --items 100 --sweep --rate 1000 --no-chart --warmup 0 --duration 20ms
 	assert_line --regexp '^70 % +700 '

@@ -73,10 +73,10 @@ void bench_sweep_chart(const struct bench_sweep *w, const char *subtitle, struct
 	}
 	panels[0].limit.at = ms[BENCH_SWEEP_P50][0] * BENCH_SWEEP_P50_TARGET;
 	panels[1].limit.at = ms[BENCH_SWEEP_P99][0] * BENCH_SWEEP_P99_TARGET;
-	title = mem_fmt("Latency from %u %% to %u %% of %llu requests a second%s", w->steps[0].percent,
+	title = mem_fmt("Latency from %u %% to %u %% of %llu requests per second%s", w->steps[0].percent,
 	                w->steps[w->n - 1].percent, (unsigned long long)w->sustainable,
 	                w->n < BENCH_SWEEP_STEPS ? " (incomplete)" : "");
-	chart_svg(&(struct chart){ title, subtitle, "Requests offered a second", panels, ARRAY_LEN(panels), NULL, 0 },
+	chart_svg(&(struct chart){ title, subtitle, "Requests offered per second", panels, ARRAY_LEN(panels), NULL, 0 },
 	          out);
 	free(title);
 }

@@ -123,7 +123,7 @@ def chart($delay):
 	"subtitle Each node sleeps \($delay) for a request.  A tenth of the key space gets 90 % of the requests.",
 	"x Seconds",
 	(phases[][0] | "phase \(.t - $begin) \($names[.phase])"),
-	"panel Requests a second", "series all nodes", (rates_of_all(chart_window) | points(.throughput)),
+	"panel Requests per second", "series all nodes", (rates_of_all(chart_window) | points(.throughput)),
 	"panel Pressure, %", ($nodes[] as $n | "series \($n)", points(.pressure[$n])),
 	"panel The busiest node over the mean", "limit \(even) target, \(even)",
 	"series by requests served in \(window) s", (rates_of_all(window) | points(.busiest));

@@ -102,7 +102,7 @@ function draw(count, rate) {
   const series = (name) => [`series ${name}`, ...samples.map((s, i) => `point ${i + 1} ${s[name]}`)];
   writeFileSync(plot, [
     `title Recovery from overload, with ${count} partitions`, `subtitle three hosts with ${percent} % of a core each; each fault lasts ${FAULT_S} s`,
-    "x seconds", ...phases, "panel requests a second", `limit ${RECOVERED * rate} nine tenths`, ...series("succeeded"), ...series("offered"), "",
+    "x seconds", ...phases, "panel requests per second", `limit ${RECOVERED * rate} nine tenths`, ...series("succeeded"), ...series("offered"), "",
   ].join("\n"));
 }
 
