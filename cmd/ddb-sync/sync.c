@@ -84,7 +84,7 @@ static int compare(struct sync *s, bool known)
 	}
 	s->beside_sync = known && sync_files_are_locked(s->o.state);
 	if (known && !s->beside_sync)
-		log_warn("no ddb sync runs with %s, so changes since it stopped are reported as differences",
+		log_warn("the sync with state file %s is stopped, so newer changes are reported as differences",
 		         s->o.state);
 	code = connect_and_check(s, true);
 	if (code == 0)
@@ -263,7 +263,7 @@ static int load(struct sync *s, bool writes, bool may_be_new)
 		return DDB_EXIT_USAGE;
 	}
 	if (!may_be_new && (!exists || st.st_size == 0)) {
-		log_err("%s: %s; a new sync needs a source, a target and tables", s->o.state,
+		log_err("state file %s: %s; to start a new sync, name a source, a target and tables", s->o.state,
 		        exists ? "it is empty" : strerror(errno));
 		return DDB_EXIT_USAGE;
 	}

@@ -92,8 +92,8 @@ static int check_ttl(const struct sync_table *t)
 
 	if (target == NULL || (source != NULL && strcmp(source, target) == 0))
 		return 0;
-	log_err("%s: items of the target expire by %s, and those of the source do not; turn the target's time to live "
-	        "off until the cut-over",
+	log_err("%s: the target uses attribute %s for time to live, but the source does not; turn the target's time to "
+	        "live off until the cut-over",
 	        t->name[SYNC_TARGET], target);
 	return DDB_EXIT_NEGATIVE;
 }
@@ -348,12 +348,12 @@ static int check_identity(const struct sync *s, const struct sync_table *t, enum
 	int code = t->id[side] == NULL || strcmp(id, t->id[side]) == 0 ? 0 : DDB_EXIT_NEGATIVE;
 
 	if (code != 0 && strcmp(id, t->id[!side]) == 0)
-		log_err("%s: the options make this table the %s, but in %s it is the %s; leave out the --from-* and "
-		        "--to-* options",
+		log_err("%s: this table is given as the %s, but state file %s records it as the %s; to resume, omit "
+		        "the --from-* and --to-* options",
 		        t->name[side], sync_side_names[side], s->o.state, sync_side_names[!side]);
 	else if (code != 0)
-		log_err("the %s %s at %s is not the table of %s: its TableId is %s, not %s; name the right server, or "
-		        "start again with another state file",
+		log_err("the %s table %s at %s is not the one recorded in state file %s: its TableId is %s, not %s; "
+		        "name the right server, or start again with another state file",
 		        sync_side_names[side], t->name[side], client_endpoint(s->control[side].client), s->o.state, id,
 		        t->id[side]);
 	free(id);

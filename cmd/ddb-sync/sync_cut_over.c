@@ -293,6 +293,6 @@ int sync_cut_over_check_strays(struct sync *s)
 		return code;
 	log_err("somebody has written to the old tables since the cut-over, and those writes are not in the new ones; "
 	        "stop this writer, and copy the writes that you need%s",
-	        s->o.back && !s->o.repair ? "; then --back --repair discards these writes" : "");
+	        s->o.back && !s->o.repair ? ".  Then run --back --repair, which discards the rest" : "");
 	return DDB_EXIT_NEGATIVE;
 }

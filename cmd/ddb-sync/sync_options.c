@@ -215,7 +215,7 @@ int sync_options_apply(struct sync *s, struct sync_state *given)
 	if (s->state.tables_n == 0)
 		return apply_new(s, given);
 	if (s->o.status || s->read_only ? !choose_tables(given, &s->state) : !has_same_tables(given, &s->state)) {
-		log_err("the tables given are not the tables of %s, which --status shows; leave the tables out, or "
+		log_err("the tables given differ from those in state file %s (see --status); omit the table names, or "
 		        "name another --state file",
 		        s->o.state);
 		return DDB_EXIT_USAGE;

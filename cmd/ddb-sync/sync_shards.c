@@ -171,7 +171,8 @@ static int list_anew(struct sync *s, struct sync_table *t, enum sync_side side)
 	sync_table_forget_stream(t, side);
 	shards->arn = schema_text(buf_view(&t->schema[side].text), "LatestStreamArn");
 	if (code == 0 && !source_list(&source, shards->arn, &l)) {
-		log_err("the stream of the %s %s: %s", sync_side_names[side], t->name[side], source.why);
+		log_err("cannot list the stream shards of the %s table %s: %s", sync_side_names[side], t->name[side],
+		        source.why);
 		code = source.code;
 	}
 	if (code == 0)

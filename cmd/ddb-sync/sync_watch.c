@@ -77,8 +77,8 @@ static void warn_of(const struct sync_item *item)
 	struct buf key = { 0 };
 
 	sync_item_put_key(&key, item);
-	log_warn("%s: somebody else has written to the target, where the item %.*s is %s; stop that writer; --repair "
-	         "or the cut-over undoes its writes",
+	log_warn("%s: somebody else has written to the target, where the item %.*s is %s.  Stop that writer.  Its "
+	         "writes will be undone by --repair or the cut-over",
 	         item->table->name[SYNC_TARGET], BYTES_ARG(key), sync_item_difference(item));
 	item->table->warned = true;
 	buf_fini(&key);

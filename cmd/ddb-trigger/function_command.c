@@ -44,8 +44,8 @@ char *function_command_find(const char *name)
 		free(path);
 	}
 	if (strchr(name, ' ') != NULL && access(name, F_OK) != 0) {
-		log_err("%s: no such command; it runs without a shell, so pass each word as a separate argument, or "
-		        "put sh -c before it",
+		log_err("%s: no such command.  No shell is used, so pass each word as a separate argument, or use sh "
+		        "-c 'COMMAND'",
 		        name);
 		return NULL;
 	}

@@ -86,7 +86,7 @@ static void use_listing(struct lister *l, char *next)
 	free(next);
 	if (ended && !l->said_ended)
 		log_warn("%s was deleted, or its stream disabled; all its records have been processed%s", t->o->table,
-		         waits ? "; waiting for a new one" : "");
+		         waits ? "; waiting for a new stream" : "");
 	l->said_ended |= ended;
 	if (ended && l->denied && !t->o->once) {
 		log_err("%s: the access key is allowed to call neither ListStreams nor DescribeTable, so no new stream "

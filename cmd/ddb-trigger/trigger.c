@@ -292,7 +292,8 @@ static int resume(struct trigger *t, struct bytes text)
 	bool expired;
 
 	if (why != NULL) {
-		log_err("%s: %s; restore it, or delete it and choose a --starting-position", t->checkpoint, why);
+		log_err("%s: %s; restore this checkpoint, or delete it and give --starting-position", t->checkpoint,
+		        why);
 		return DDB_EXIT_USAGE;
 	}
 	if (!is_of_table(t->shards.arn, t->o->table)) {

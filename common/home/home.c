@@ -189,7 +189,7 @@ static int lock_file(const char *home, const char *name, int *code)
 		if (!wait_more(&w)) {
 			*code = DDB_EXIT_BUSY;
 			if (pidfile_read(path, &other) == PIDFILE_HELD)
-				log_err("%s is in use: process %d runs it; to stop it, run `ddb down%s`", home,
+				log_err("the home %s is in use by process %d; to stop it, run `ddb down%s`", home,
 				        (int)other, option);
 			else
 				log_err("%s is in use by another process, perhaps in another container", home);
@@ -268,8 +268,8 @@ void home_warn_if_copy(const char *home)
 	int pid = home_read_line(home, PID_FILE, line, sizeof line) ? atoi(line) : 0;
 
 	if (pid > 1 && home_supervisor(home, true, &(pid_t){ 0 }) == PIDFILE_FREE && kill(pid, 0) == 0)
-		log_warn("no supervisor runs %s; if that directory is a copy of a running home, this command reaches "
-		         "the original cluster",
+		log_warn("no supervisor is running in %s; if that directory is a copy of a running home, this command "
+		         "reaches the original cluster",
 		         home);
 }
 

@@ -133,10 +133,9 @@ bool join_file_say_removed(const char *home)
 	if (!home_has(home, JOIN_FILE_REMOVED))
 		return false;
 	if (join_file_is_shut_out(home))
-		log_err(SHUT_OUT
-		        ", so it no longer serves requests.  Send its clients to the new cluster.  To join it, move %s "
-		        "away, and run `ddb join` with a new token; the old files may have writes that the new cluster "
-		        "is missing (ddb-rescue(1))",
+		log_err(SHUT_OUT ", so it no longer serves requests.  Send its clients to the new cluster.  To join "
+		                 "that cluster, move %s away, and run `ddb join` with a new token; the old files may "
+		                 "have writes that the new cluster is missing (ddb-rescue(1))",
 		        home);
 	else
 		log_err(REMOVED "; to join as a new host, delete %s and run `ddb join`", home);

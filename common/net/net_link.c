@@ -125,7 +125,7 @@ bool net_link_end(struct net_conn *c)
 		translate_last_body(c);
 	if (!net_stream_end(&c->stream, c->frame_rid, c->frame_type)) {
 		n->oversized++;
-		log_warn("%s: a message %s exceeds the size limit of a frame, and was not sent", who(c),
+		log_warn("%s: a message of type %s was not sent: it exceeds the frame size limit", who(c),
 		         msg_name(c->frame_type));
 		return false;
 	}

@@ -11,7 +11,7 @@ void entropy_fill(void *out, size_t n)
 {
 	assert(n <= ENTROPY_BYTES_MAX);
 	if (getrandom(out, n, 0) != (ssize_t)n) {
-		log_err("cannot get random numbers: getrandom: %m; if system calls are filtered (seccomp), allow it");
+		log_err("cannot get random numbers: %m; if system calls are filtered (seccomp), allow getrandom");
 		log_queue_flush();
 		abort();
 	}

@@ -379,8 +379,8 @@ bool privilege_become_owner(const char *home)
 	if (!file_exists(home, "cluster") && errno == ENOENT)
 		return true; /* a new cluster there will be root's */
 	if (error == EACCES)
-		log_err("%s belongs to %s, who cannot access one of its parent directories; move it, or make root its "
-		        "owner with `chown -R`",
+		log_err("the home %s belongs to %s, who cannot access one of its parent directories; move the home, or "
+		        "make root its owner with `chown -R`",
 		        home, owner.name);
 	else
 		log_err("%s belongs to %s, and root cannot become that user here: %s; run this command as that user",

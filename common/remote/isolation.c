@@ -42,7 +42,7 @@ void isolation_check(const struct client *c, const struct client_opts *where)
 	if ((!other_key && !other_region) || !isolates(home_named(client_home(c)), false))
 		return;
 	if (other_key)
-		log_warn(WHY ", and this command uses the home's access key, not %s; to use the latter, also set "
+		log_warn(WHY ", and this command uses the home's access key, not %s; to use your key, also set "
 		             "AWS_SECRET_ACCESS_KEY, and give --endpoint %s without --home",
 		         key, client_endpoint(c));
 	else

@@ -56,7 +56,7 @@ static const struct kind *only_kind(const struct opt_usage *usage, const struct 
 		opt_fail(usage, "--share is for --delay and --stale; --%s takes the share as its own value",
 		         found->name);
 	if (j->table.n > 1 || j->index.n > 1 || j->op.n > 1)
-		opt_fail(usage, "a fault has one --table, one --index and one --op; add a fault for each");
+		opt_fail(usage, "--table, --index and --op may each be given only once; add a fault for each value");
 	return found;
 }
 

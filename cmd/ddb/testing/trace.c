@@ -98,7 +98,7 @@ static void read_answer(struct trace *t, size_t i, struct msg_trace_told *told)
 	if (has_gap)
 		log_warn("%s was unreachable, or this trace was paused: requests may be missing", t->router[i].name);
 	if (told->missed > 0)
-		log_warn("%llu requests of %s are missing: they came faster than they were printed",
+		log_warn("the trace is missing %llu requests to %s: they came faster than they could be printed",
 		         (unsigned long long)told->missed, t->router[i].name);
 	t->incomplete |= has_gap || told->missed > 0;
 	t->more |= told->more != 0;

@@ -60,7 +60,7 @@ static void log_not_found(const struct definitions *s, const char *wanted)
 	if (wanted == NULL || names.n == 0)
 		log_err("%s: no schema found: it defines no table%s", s->name, t->n > 0 ? " with a name" : "");
 	else
-		log_err("%s: no table %s; it has %.*s%s.  Choose one with --like NAME, or all with --all", s->name,
+		log_err("%s defines no table %s, only %.*s%s.  Choose one with --like NAME, or all with --all", s->name,
 		        wanted, BYTES_ARG(names), names.over ? ", ..." : "");
 	buf_fini(&names);
 }
@@ -188,7 +188,7 @@ static void find_seeds(const struct definitions *s, const struct template_table 
 			dir_files_add(files, path);
 			continue;
 		}
-		log_warn("%s: the seed data %s of %.255s is left out: %s; create the file, or correct its path",
+		log_warn("%s: the seed file %s of %.255s is not loaded: %s; create the file, or correct its path",
 		         s->name, path, label(table) != NULL ? label(table) : "a table",
 		         readable ? "Not a regular file" : strerror(errno));
 		free(path);
@@ -274,7 +274,7 @@ static size_t choose_all(struct definitions *s)
 		if (!table->optional || check_table(s, i, true, true, log_warn) == 0)
 			add_table(s, i, NULL, table->optional && required);
 		else
-			log_warn("%s: the table %.255s is left out", s->name,
+			log_warn("%s: the table %.255s is skipped because of the warning above", s->name,
 			         label(table) != NULL ? label(table) : "of a seed");
 	}
 	if (s->n == 0)
@@ -305,7 +305,8 @@ int definitions_choose(struct definitions *s, const char *table)
 			definitions_log(log_warn, c->of->id, &c->of->name_notes);
 		definitions_log(log_warn, label(c->of), &c->of->notes);
 		if (!s->opts.given.items && c->items.n > 0)
-			log_warn("%s: its items in %s are not loaded; `ddb load` does that", c->name, c->path);
+			log_warn("%s: the table's items in %s are not loaded; use `ddb load` to load them", c->name,
+			         c->path);
 	}
 	return 0;
 }
@@ -324,6 +325,6 @@ bool definitions_skip(const char *table, int code)
 {
 	if (code != DDB_EXIT_NEGATIVE && code != DDB_EXIT_USAGE)
 		return false;
-	log_warn("%s: this table is left out because of the error above; continuing with the others", table);
+	log_warn("%s: this table is skipped because of the error above; continuing with the others", table);
 	return true;
 }

@@ -192,7 +192,7 @@ static bool add_json(const char *path, bool warn, struct dir_files *files)
 		if (file_has_ending(v[i]->d_name, ".json") || file_has_ending(v[i]->d_name, ".json.gz"))
 			dir_files_add(files, mem_fmt("%s/%s", path, v[i]->d_name));
 		else if (warn)
-			log_warn("%s/%s is left out: its name does not end in .json", path, v[i]->d_name);
+			log_warn("%s/%s is skipped: its name does not end in .json", path, v[i]->d_name);
 	}
 	if (n >= 0)
 		free_entries(v, n);

@@ -146,7 +146,7 @@ static int work_all(void *arg)
 	for (size_t i = 0; code == 0 && i < names.n; i++) {
 		code = dump_next(o, names.v[i], i, names.n);
 		if (is_gone(&o->d, code)) {
-			log_warn("%s: dropped meanwhile, so this table is not in the dump", names.v[i]);
+			log_warn("%s: this table was dropped during the dump, and is not included", names.v[i]);
 			code = 0;
 		} else {
 			done++;

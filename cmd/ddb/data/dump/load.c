@@ -37,8 +37,8 @@ int load_part(struct loader *given, const struct definitions *s, const struct de
 	    (code == DDB_EXIT_USAGE || code == DDB_EXIT_IO))
 		code = DDB_EXIT_LINES;
 	if (code == 0 && l.in_memory && table->items.n == 0)
-		log_info("%s: %s; %s has no items for it", table->name, l.made ? "made" : "the table already exists",
-		         s->name);
+		log_info("%s: %s; no items to load from %s", table->name,
+		         l.made ? "table created" : "the table already exists", s->name);
 	given->advised = l.in.needs_option;
 	given->mistyped = l.mistyped;
 	return loader_close(&l, code);

@@ -292,7 +292,7 @@ static int prepare_table(struct loader *l)
 		log_err("%s: no such table here; create it first, or load a dump, which includes the table's schema",
 		        l->d.table);
 		if (dir_is_file(l->d.table) || dir_is_directory(l->d.table))
-			log_err("a file has the same name as this table; to load its tables, run: ddb load --all %s",
+			log_err("a file has this name; to load the tables in that file, run: ddb load --all %s",
 			        l->d.table);
 		isolation_explain(l->d.client, "was used", l->d.table);
 		return DDB_EXIT_NEGATIVE;

@@ -130,8 +130,8 @@ static int add_items(struct seed *s, const char *path, const char *table, bool n
 	if (p == NULL)
 		return DDB_EXIT_USAGE;
 	if (!named && !table_name_ok(bytes_str(table))) {
-		log_err("%s: it describes no table, so its items are for \"%s\", but a table's name has 3 to 255 "
-		        "letters, digits and . - _",
+		log_err("%s: the file describes no table, so its name selects the table \"%s\", but a table's name "
+		        "must have 3 to 255 letters, digits and . - _",
 		        path, table);
 		return DDB_EXIT_USAGE;
 	}
@@ -161,7 +161,7 @@ static void warn_of_replicas(const struct seed *s, const struct definitions_tabl
 {
 	for (size_t i = 0; i < t->replicas_n; i++)
 		if (strcmp(t->replicas[i].region, client_region(s->d.client)) != 0)
-			log_warn("%s: the replica in %s is left out of seed data; `ddb replica %s add %s` adds it",
+			log_warn("%s: seeding does not create the replica in %s; `ddb replica %s add %s` adds it",
 			         t->name, t->replicas[i].region, t->name, t->replicas[i].region);
 }
 
@@ -248,9 +248,10 @@ static int place_batch(struct seed *s, const struct seed_part *p)
 	if (code == 0 && other)
 		code = look_for(s, own, &known);
 	if (code == 0 && !known)
-		log_warn("%s: there is no table %s, so its items go to %s", p->path, own, p->fallback);
+		log_warn("%s: there is no table %s, so the file is loaded into table %s", p->path, own, p->fallback);
 	else if (code == 0 && other)
-		log_warn("%s: its items go to the table that it names, %s, and not to %s", p->path, own, p->fallback);
+		log_warn("%s: loading into table %s, which is named inside the file, not into %s", p->path, own,
+		         p->fallback);
 	return code == 0 ? add_tables(s, p, known ? NULL : p->fallback) : code;
 }
 
@@ -551,7 +552,7 @@ static int refuse_undefined(struct seed *s, const struct seed_table *missing)
 	for (const struct seed_part *p = s->part; p < s->part + s->parts; p++)
 		by_name |= p->path == missing->path && p->source == NULL;
 	log_err("%s: %s for the table %s, which does not exist; %s, or add a definition%.*s%s", missing->path,
-	        by_name ? "it describes no table, so its items are" : "it has items", missing->name,
+	        by_name ? "the file describes no table, so its items are" : "it has items", missing->name,
 	        by_name ? "rename the file" : "correct the name", BYTES_ARG(buf_view(&others)),
 	        others.over ? " and more" : "");
 	buf_fini(&others);
@@ -618,8 +619,8 @@ static int make_table(struct seed *s, struct seed_table *t)
 	if (t->exists && (!t->unfinished || t->schema.n == 0))
 		return 0;
 	if (t->schema.n == 0) {
-		log_warn("%s: its items for %s are left out: there is no such table; correct the name, or add a "
-		         "definition",
+		log_warn("%s: the items for table %s are not loaded: there is no such table; correct the name, or add "
+		         "a table definition",
 		         t->path, t->name);
 		t->skipped = true;
 		return 0;

@@ -47,7 +47,7 @@ static int put_hash(struct reading *r, struct data *d, char **operands, size_t n
 
 	if (n < r->key.hash_n) {
 		schema_key_text(&r->key, &text);
-		log_err("the key of %s is %.*s: %u values of the partition key expected",
+		log_err("the key of %s is %.*s: give %u values for the partition key",
 		        r->index != NULL ? r->index : d->table, BYTES_ARG(text), r->key.hash_n);
 		buf_fini(&text);
 		return DDB_EXIT_USAGE;

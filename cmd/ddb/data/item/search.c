@@ -117,7 +117,7 @@ static int put_search_hash(struct search *s, struct buf *out)
 	if (name == NULL) {
 		log_err("%s: --hash does not apply: the index has no HASH attribute", s->d.table);
 	} else if (s->hash == NULL) {
-		log_err("%s: a search of this index needs a value of %s: give it with --hash", s->d.table, name);
+		log_err("%s: to search this index, give a value for attribute %s with --hash", s->d.table, name);
 	} else {
 		part = (struct key_part){ bytes_str(name), schema_type(&s->d.schema, name) };
 		code = data_key_value(&s->d, &part, s->hash, &v);
@@ -172,7 +172,7 @@ static int add_scored(struct search *s, struct bytes item, const struct num *sco
 	if (ok)
 		buf_lenbytes(&s->found, item_build_view(&b));
 	else
-		log_err("%s: an item has an attribute %s; give the score another name with --score", s->d.table,
+		log_err("%s: an item already has an attribute %s; give the score another name with --score", s->d.table,
 		        s->score);
 	item_build_fini(&b);
 	return ok ? 0 : DDB_EXIT_USAGE;

@@ -244,8 +244,8 @@ static int refuse_state(const char *name, const char *saved, const char *wanted,
 		log_err("%s belongs to another %s (%s); give another --state", name, given ? "stream" : "table", saved);
 		return DDB_EXIT_USAGE;
 	}
-	log_err("%s belongs to another server, or its stream has ended and the table has a new one.  `ddb tail %s "
-	        "--state %s` prints what is left of that stream; delete the file to follow the new stream",
+	log_err("state file %s belongs to another server, or to an earlier stream of the table.  `ddb tail %s --state "
+	        "%s` prints what is left of the earlier stream; delete the file to follow the new stream",
 	        name, saved, name);
 	return DDB_EXIT_WINDOW;
 }

@@ -128,7 +128,7 @@ static int from_file(struct data *d, const char *path, const struct create *o)
 		d->table = s.v[i].name;
 		code = creation_from(d, s.v[i].schema, &o->how);
 		if (code == 0 && wanted == NULL)
-			log_info("%s: made", d->table);
+			log_info("%s: table created", d->table);
 		if (code == 0 || code == DDB_EXIT_INCOMPLETE) {
 			replica_create(d, &s.v[i]);
 			scaling_create(d, s.v[i].of);

@@ -195,8 +195,8 @@ static int choose_type(const struct data *d, const struct types *t, char *type)
 
 	put_counts(&counts, t);
 	if (all == 0 && *type == 0) {
-		log_info("%s: no item has %s yet: assuming a string; for a number write %s:N", d->table, t->name,
-		         t->name);
+		log_info("%s: no item has attribute %s yet: assuming a string; for a number write %s:N", d->table,
+		         t->name, t->name);
 	} else if (all > 0 && *type == 0) {
 		*type = only_type(t);
 		if (*type == 0) {
@@ -282,15 +282,16 @@ static int find_dimensions(struct data *d, const char *attribute, uint64_t *dime
 		return *dimensions == 0 ? DDB_EXIT_USAGE : 0;
 	}
 	if (*dimensions == 0 && t.shortest != t.longest) {
-		log_err("%s: %s has %zu to %zu elements; all vectors of an index have one length: choose it with "
-		        "--dimensions",
+		log_err("%s: attribute %s has %zu to %zu elements, but all vectors of an index must have the same "
+		        "length; choose one with --dimensions",
 		        d->table, attribute, t.shortest, t.longest);
 		return DDB_EXIT_USAGE;
 	}
 	if (*dimensions == 0)
 		*dimensions = t.longest;
 	if (t.s + t.n + t.b > 0 || t.other > t.vectors || t.shortest != *dimensions || t.longest != *dimensions)
-		log_warn("%s: in some items %s is not a list of %" PRIu64 " numbers; those items will not be indexed",
+		log_warn("%s: in some items, attribute %s is not a list of %" PRIu64
+		         " numbers; those items will not be indexed",
 		         d->table, attribute, *dimensions);
 	return 0;
 }

@@ -354,8 +354,8 @@ static int create_replica(struct data *d, const struct template_replica *r)
 	int status, code;
 
 	if (client_is_aws(d->client)) {
-		log_warn("%s: the replica in %s is left out, because AWS charges for it; `ddb replica %s add %s` adds "
-		         "it",
+		log_warn("%s: the replica in %s was not created, because AWS charges for it; `ddb replica %s add %s` "
+		         "adds it",
 		         d->table, r->region, d->table, r->region);
 		return 0;
 	}
@@ -365,7 +365,7 @@ static int create_replica(struct data *d, const struct template_replica *r)
 	put_update(d, "Create", r->region);
 	status = data_try(d, "UpdateTable");
 	if (status == 200 ? !is_listed(d, r->region) : lacks_region(&d->answer, r->region)) {
-		log_warn("%s: the replica in %s is left out: %s; see ddb-regions(7)", d->table, r->region,
+		log_warn("%s: the replica in %s was not created: %s; see ddb-regions(7)", d->table, r->region,
 		         status == 200 || client_error_is(&d->answer, CAUSE_NOT_SUPPORTED)
 		                 ? "the cluster has no such region"
 		                 : d->answer.message);
@@ -375,9 +375,9 @@ static int create_replica(struct data *d, const struct template_replica *r)
 	if (status != 200)
 		explain_existing(d, r->region);
 	if (code == 0 && r->settings != NULL)
-		log_warn("%s: the replica in %s was made without its own %s", d->table, r->region, r->settings);
+		log_warn("%s: the replica in %s was created without its own %s", d->table, r->region, r->settings);
 	else if (code == 0)
-		log_info("%s: the replica in %s was made", d->table, r->region);
+		log_info("%s: the replica in %s was created", d->table, r->region);
 	return code;
 }
 
@@ -387,8 +387,8 @@ void replica_create(struct data *d, const struct definitions_table *table)
 		const struct template_replica *r = &table->replicas[i];
 
 		if (strcmp(r->region, client_region(d->client)) != 0 && create_replica(d, r) != 0)
-			log_warn("%s: the table was made, but has no usable replica in %s; `ddb replica %s` lists and "
-			         "adds them",
+			log_warn("%s: the table was created, but has no usable replica in %s; use `ddb replica %s` to "
+			         "list or add replicas",
 			         d->table, r->region, d->table);
 	}
 }

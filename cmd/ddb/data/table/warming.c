@@ -22,7 +22,7 @@ static int describe(struct data *d, const char *index, struct bytes *of)
 		return code;
 	*of = buf_view(&d->schema.text);
 	if (index != NULL && (!schema_find(&d->schema, index, of, &global) || !global || schema_is_vector(*of))) {
-		log_err("%s: it has no global index %s; `ddb index %s` lists them", d->table, index, d->table);
+		log_err("%s has no global index %s; `ddb index %s` lists its indexes", d->table, index, d->table);
 		return DDB_EXIT_NEGATIVE;
 	}
 	return 0;
