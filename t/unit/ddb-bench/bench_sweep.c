@@ -55,12 +55,12 @@ TEST(ratios_are_of_all_operations_and_need_all_steps)
 	while (w.n < BENCH_SWEEP_STEPS - 1)
 		add_step(&w, 5, 5000);
 	CHECK(isnan(bench_sweep_ratio(&w, BENCH_SWEEP_P50)));
-	CHECK(chart_has(&w, "from 10 % to 60 % of 1000 requests a second (incomplete)<"));
+	CHECK(chart_has(&w, "from 10 % to 60 % of 1000 requests per second (incomplete)<"));
 	add_step(&w, 15, 120);
 	CHECK(bench_sweep_ratio(&w, BENCH_SWEEP_P50) == 1.5);
 	CHECK(bench_sweep_ratio(&w, BENCH_SWEEP_P90) == 1.5);
 	CHECK(bench_sweep_ratio(&w, BENCH_SWEEP_P99) == 3);
-	CHECK(chart_has(&w, "from 10 % to 70 % of 1000 requests a second<"));
+	CHECK(chart_has(&w, "from 10 % to 70 % of 1000 requests per second<"));
 }
 
 TEST(a_target_shares_its_panel_with_its_own_line_only)
