@@ -361,7 +361,7 @@ arguments_of() { # NAME
 @test "up: a home in use is exit 6, and says who" {
 	up
 	run -6 ddb up -d --port 0
-	assert_output --partial "$DDB_HOME is in use: process $(<"$DDB_HOME/ddb.pid") runs it"
+	assert_output --partial "$DDB_HOME is in use by process $(<"$DDB_HOME/ddb.pid");"
 	run -6 ddb up --port 0
 	# The one that runs is none the worse.
 	curl -sf "http://127.0.0.1:$(<"$DDB_HOME/port")/"
@@ -490,7 +490,7 @@ arguments_of() { # NAME
 	assert_output --partial ", 1 replica, "
 	ddb down
 	run -2 ddb up --replicas 3
-	assert_output --partial "has 1 replica(s), which is fixed at the first start"
+	assert_output --partial "is 1, and is fixed at the first start"
 	run -2 ddb up --replicas 2
 }
 

@@ -354,7 +354,7 @@ memds_at_work() { # N
 		["zone-a a", "zone-a a2", "zone-b b", "zone-b b2", "zone-c c", "zone-c c2"]'
 	cluster_stop
 	run -2 ddb up -d --port 0 --nodes 3 3>&-
-	assert_output --partial 'has 2 node(s) per zone; start it without --nodes, and run `ddb config set nodes 3`'
+	assert_output --partial 'is already 2; start the cluster without --nodes, and run `ddb config set nodes 3`'
 	run -2 ddb up -d --port 0 --nodes 1 3>&-
 	assert_output --partial 'ddb config set nodes 1'
 	cluster_start --nodes 2

@@ -200,7 +200,7 @@ definition() { # [TABLE]
 	assert_output --partial 'no files with seed data found'
 	printf '{"id":"1"}\n{"id":"stray"}\n{"di":"2"}\n' >seed/orders.jsonl
 	run -2 ddb local -port 0 --seed seed
-	assert_output --partial 'seed/orders.jsonl: it describes no table, so its items are for the table orders, which does not exist'
+	assert_output --partial 'seed/orders.jsonl: the file describes no table, so its items are for the table orders, which does not exist'
 	definition orders >seed/table.json
 	run -10 ddb local -port 0 --seed seed
 	assert_output --partial 'seed/orders.jsonl: line 3: '

@@ -100,7 +100,7 @@ requests() {
 	post GetItem "{\"TableName\":\"orders\",\"Key\":{\"id\":{\"S\":\"$(printf %02048d 0)\"}}}" -f "http://127.0.0.1:$DDB_PORT/?[1-4100]" >/dev/null
 	kill -CONT "$TRACER"
 	end 3
-	assert grep -qE '[0-9]+ requests of router are missing|requests may be missing' "$TEMP/trace.log"
+	assert grep -qE 'is missing [0-9]+ requests to router|requests may be missing' "$TEMP/trace.log"
 	ddb down
 	run -4 ddb trace
 }

@@ -124,7 +124,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	assert_equal "$(asked DE Köln 1999 '= < B' | sed 's/.*year//')" ' title SDE SKöln N1999 S< B"'
 	answers "200 $WIDE"
 	run -2 ddb query t DE --index place
-	assert_output 'ddb: the key of place is country (S), city (S) / year (N), title (S): 2 values of the partition key expected'
+	assert_output 'ddb: the key of place is country (S), city (S) / year (N), title (S): give 2 values for the partition key'
 	run -2 ddb query t DE Köln '> 1999' A --index place
 	assert_output --partial 'all but the last must be given as X'
 	run -2 ddb query t DE Köln 1999 A B --index place
@@ -222,7 +222,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	answers "200 $TABLE" "$NO_ITEMS" '200 {}' "200 $TABLE" "200 ${new/STATUS/CREATING}" "200 ${new/STATUS/ACTIVE}"
 	before=$(count)
 	run -0 ddb index t add new=g2/size=keys
-	assert_output 'ddb: t: no item has g2 yet: assuming a string; for a number write g2:N'
+	assert_output 'ddb: t: no item has attribute g2 yet: assuming a string; for a number write g2:N'
 	assert_equal "$(count)" $((before + 6))
 	assert_equal "$(body $((before + 2)))" '{"TableName":"t","GlobalSecondaryIndexUpdates":[{"Create":{"IndexName":"new","KeySchema":[{"AttributeName":"g2","KeyType":"HASH"},{"AttributeName":"size","KeyType":"RANGE"}],"Projection":{"ProjectionType":"KEYS_ONLY"}}}],"AttributeDefinitions":[{"AttributeName":"g2","AttributeType":"S"},{"AttributeName":"size","AttributeType":"N"}]}'
 	answers "200 $TABLE" "$NO_ITEMS" '200 {}' "200 ${new/STATUS/CREATING}" "200 $TABLE"
@@ -472,8 +472,8 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	answers "200 {\"TableNames\":[\"one\",\"two\",\"$long\"]}" "$gone" "200 $TABLE" "$NO_TTL" "$gone" "200 $TABLE" "$NO_TTL" "$none"
 	cd "$TEMP"
 	run -0 ddb dump --all dir
-	assert_line "ddb: one: dropped meanwhile, so this table is not in the dump"
-	assert_line "ddb: two: dropped meanwhile, so this table is not in the dump"
+	assert_line "ddb: one: this table was dropped during the dump, and is not included"
+	assert_line "ddb: two: this table was dropped during the dump, and is not included"
 	# A table's name may be longer than that of a file.
 	assert_equal "$(ls -A dir)" "${long:0:200}~3.jsonl"
 	answers '200 {"TableNames":["one"]}' "200 $TABLE" '400 {"__type":"x#ValidationException","message":"no"}'

@@ -54,7 +54,7 @@ setup() {
 	sed 's/$/\r/' "$SAMPLES/stack.yaml" | iconv -t UTF-16 >stack.yaml
 	run -0 ddb create stack.yaml
 	assert_line 'ddb: Orders: stack.yaml: line 33: KMSMasterKeyId is left out'
-	assert_line 'ddb: Sessions: made'
+	assert_line 'ddb: Sessions: table created'
 	run -0 ddb desc test-orders
 	assert_line 'units    2 read, 3 write'
 	assert_line 'index    by-day: day (N); global, total,state; ACTIVE'
@@ -82,7 +82,7 @@ setup() {
 	run -2 ddb load --all stack.yaml -p Stag=live
 	assert_output 'ddb: stack.yaml: --parameter Stag=live: the file has no such parameter'
 	run -2 ddb create "$T" stack.yaml
-	assert_output --partial "no table $T; it has Copy (test-orders-us), Orders (test-orders), Sessions."
+	assert_output --partial "defines no table $T, only Copy (test-orders-us), Orders (test-orders), Sessions."
 	run -2 ddb load "$T" --stage live <<<'{"DumpVersion":1,"KeySchema":[],"AttributeDefinitions":[]}'
 	assert_equal "$(ddb tables)" "$before"
 	ddb create "$T" stack.yaml -p Stage=live --like Sessions
@@ -106,7 +106,7 @@ setup() {
 @test "template: a part of a serverless.yml takes --stage by itself" {
 	echo "Resources: {A: {Type: AWS::Serverless::SimpleTable, Properties: {TableName: '$T-\${opt:stage}'}}}" >part.yml
 	run -0 ddb create part.yml --stage qa
-	assert_output "ddb: $T-qa: made"
+	assert_output "ddb: $T-qa: table created"
 }
 
 @test "model: its table is made and filled, and a refused item has its line" {
@@ -125,9 +125,9 @@ setup() {
 	echo '{"Items":[{"id":{"N":"1"}}],"Count":1,"ScannedCount":1,"LastEvaluatedKey":{"id":{"N":"1"}}}' >dump/a/data/0001.json
 	echo '{"Items":[{"id":{"N":"2"}}],"Count":1,"ScannedCount":1}' >dump/a/data/0002.json
 	run -0 ddb load --all dump
-	assert_output "ddb: $T-b: made; dump has no items for it"
+	assert_output "ddb: $T-b: table created; no items to load from dump"
 	run -0 ddb load --all dump/b
-	assert_output "ddb: $T-b: the table already exists; dump/b has no items for it"
+	assert_output "ddb: $T-b: the table already exists; no items to load from dump/b"
 	assert_equal "$(ddb scan "$T-a" --count)" 2
 	assert_equal "$(ddb desc "$T-b" --schema | sed "s/$T-b/$T/")" "$(ddb desc "$T" --schema)"
 	ddb load "$T" dump/a

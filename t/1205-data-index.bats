@@ -79,7 +79,7 @@ shows() { # LINES COMMAND...
 	assert_equal "$(ids DE Köln 1999 between Df Z)" 1
 	assert_equal "$(ids DE Bonn 1999 Dom)" 4
 	run -2 ddb query "$T" DE --index place
-	assert_output --partial '2 values of the partition key expected'
+	assert_output --partial 'give 2 values for the partition key'
 }
 
 @test "index: added to what is there, and dropped" {

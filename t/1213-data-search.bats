@@ -80,7 +80,7 @@ fill() {
 	run -2 ddb search "$T" 1,0,0 -i shop
 	assert_output --partial 'has no vector index shop; its vector indexes are: "all", "shops"'
 	run -2 ddb search "$T" 1,0,0 -i shops
-	assert_output --partial 'a value of shop: give it with --hash'
+	assert_output --partial 'give a value for attribute shop with --hash'
 	run -2 ddb search "$T" 1,0,0 -i all --hash 1
 	assert_output --partial 'the index has no HASH attribute'
 	for filter in "kind = 'y' or kind = 'x'" "(kind <> 'z')" "(kind = 'y') or (kind = 'x')"; do
@@ -94,7 +94,7 @@ fill() {
 	run -0 ddb search "$T" 2,0,0 -i shops --hash 3
 	assert_output ''
 	run -2 ddb search "$T" 2,0,0 -i all --score kind
-	assert_output --partial 'an item has an attribute kind; give the score another name'
+	assert_output --partial 'an item already has an attribute kind; give the score another name'
 	run -2 ddb scan "$T" -i all
 	assert_output --partial 'all is a vector index'
 }
@@ -120,7 +120,7 @@ fill() {
 	run -2 ddb index "$T" add near=v --vector
 	assert_output --partial 'v has 1 to 3 elements'
 	run -0 ddb index "$T" add near=v=keys --vector --dimensions 3 --hash shop --filter kind,more:B
-	assert_output --partial 'in some items v is not a list of 3 numbers'
+	assert_output --partial 'in some items, attribute v is not a list of 3 numbers'
 	run -0 ddb desc "$T"
 	assert_line 'index    near: v (3, COSINE), hash shop (N), filter kind (S), filter more (B); vector, keys; ACTIVE'
 	run -0 ddb index "$T"

@@ -103,11 +103,11 @@ service() { # DIRECTORY
 	run -0 ddb create app/serverless.yml
 	assert_line --partial 'the seeds are not loaded; `ddb load` does that'
 	run -0 ddb create "$SAMPLES/migration.json"
-	assert_line --regexp '^ddb: things: its items in .* are not loaded'
+	assert_line --regexp '^ddb: things: the table.s items in .* are not loaded'
 	mv app/raw.json .
 	run -0 ddb load --all app/serverless.yml
-	assert_line --partial 'the seed data app/raw.json of Things is left out: No such file'
-	assert_line --partial 'elsewhere: this table is left out'
+	assert_line --partial 'the seed file app/raw.json of Things is not loaded: No such file'
+	assert_line --partial 'elsewhere: this table is skipped'
 	assert_equal "$(ids things-dev)" 'a b t'
 	mv raw.json app
 	run -2 ddb load --all app/serverless.yml -p opt:seed=lrage
@@ -147,8 +147,8 @@ service() { # DIRECTORY
 	echo "[{$(batch things c)}, {$(batch things d)}]" >seed/parts.json
 	echo "{$(batch things-live e)}" >seed/things.json
 	run -0 ddb reset --seed seed
-	assert_line 'ddb: seed/parts.json: its items go to the table that it names, things, and not to parts'
-	assert_line 'ddb: seed/things.json: there is no table things-live, so its items go to things'
+	assert_line 'ddb: seed/parts.json: loading into table things, which is named inside the file, not into parts'
+	assert_line 'ddb: seed/things.json: there is no table things-live, so the file is loaded into table things'
 	assert_equal "$(ids things) / $(ids parts)" 'a c d e / b'
 	mv seed/things.json seed/more.json
 	run -2 ddb reset --seed seed
@@ -201,12 +201,12 @@ service() { # DIRECTORY
 		  Far: {Type: Custom::DynamoDBReplica, Properties: {TableName: !Ref Plain, Region: eu-west-1}}
 	END
 	run -0 ddb reset --seed t.yaml
-	assert_line 'ddb: Plain: the replica in eu-west-1 is left out of seed data; `ddb replica Plain add eu-west-1` adds it'
+	assert_line 'ddb: Plain: seeding does not create the replica in eu-west-1; `ddb replica Plain add eu-west-1` adds it'
 	ddb reset --drop
 	run -0 ddb create t.yaml --no-wait
-	assert_line --partial 'global: the replica in ap-south-1 is left out: the cluster has no such region'
-	assert_line 'ddb: global: the replica in eu-west-1 was made without its own Tags'
-	assert_line 'ddb: Plain: the replica in eu-west-1 was made'
+	assert_line --partial 'global: the replica in ap-south-1 was not created: the cluster has no such region'
+	assert_line 'ddb: global: the replica in eu-west-1 was created without its own Tags'
+	assert_line 'ddb: Plain: the replica in eu-west-1 was created'
 	assert_equal "$(ddb --region eu-west-1 tables | xargs)" 'Plain global'
 	ddb load loaded t.yaml --like Plain
 	ddb put loaded '{"id":"1"}'
@@ -214,14 +214,14 @@ service() { # DIRECTORY
 	ddb --region eu-west-1 create taken --key id
 	sed -i 's/TableName: global/TableName: taken/' t.yaml
 	run -0 ddb load taken t.yaml
-	assert_line --partial 'taken: the table was made, but has no usable replica in eu-west-1'
+	assert_line --partial 'taken: the table was created, but has no usable replica in eu-west-1'
 }
 
 # bats test_tags=long
 @test "a server that isolates keys makes the table without its replicas" {
 	local_start -inMemory
 	run -0 ddb create "$SAMPLES/nested.yaml" --all
-	assert_line --regexp '^ddb: local-things: the replica in eu-west-1 is left out: .*cannot have replicas'
+	assert_line --regexp '^ddb: local-things: the replica in eu-west-1 was not created: .*cannot have replicas'
 	assert_line --partial 'the key DelaySeconds occurs twice'
 }
 
@@ -251,13 +251,13 @@ service() { # DIRECTORY
 		assert_line --partial 'tables of the stack A may be left out'
 		assert_line --partial 'tables of the stack B may be left out'
 		assert_line --partial 'give it with --parameter Queue.Name=VALUE'
-		assert_line --partial 'the table B/Twin is left out'
-		assert_line --partial 'the table Todo is left out'
-		assert_line --partial 'Refused: this table is left out'
+		assert_line --partial 'the table B/Twin is skipped'
+		assert_line --partial 'the table Todo is skipped'
+		assert_line --partial 'Refused: this table is skipped'
 	done
 	makes other other create other t.yaml
 	run -0 ddb create t.yaml -p Queue.Name=other
-	assert_line --partial 'other: this table is left out'
+	assert_line --partial 'other: this table is skipped'
 	run -2 ddb create one t.yaml --like Todo
 	sed -i '/Own:/d; /B:/d' t.yaml
 	run -2 ddb create t.yaml
@@ -308,8 +308,8 @@ service() { # DIRECTORY
 	assert_line --partial 'additionalStacks is left out'
 	assert_line --partial 'there is no seed called gone'
 	assert_line --partial 'give it with --parameter env:NOT_SET=VALUE'
-	assert_line --partial 'seed/missing.json of Orders is left out'
-	assert_line --partial 'its items for nowhere are left out'
+	assert_line --partial 'seed/missing.json of Orders is not loaded'
+	assert_line --partial 'the items for table nowhere are not loaded'
 	assert_line --partial 'bad.json: seeding continues without the rejected items'
 	assert_line --partial 'notes.txt: seeding continues without'
 	assert_equal "$(ids orders) / $(ids parts) / $(ids top)" '1 2 4 / p / t'
@@ -339,7 +339,7 @@ service() { # DIRECTORY
 	jq '.Table.TableName = "parts" | .Seeds = [{id: "p"}, {di: 1}, 2]' "$SAMPLES/migration.json" >migrations/b.json
 	touch migrations/index.js
 	run -0 ddb create migrations
-	assert_line --partial 'parts: its items in migrations/b.json are not loaded'
+	assert_line --partial "parts: the table's items in migrations/b.json are not loaded"
 	assert_line --partial 'an item of Seeds is not an object, so it is left out'
 	assert_line --partial 'migrations/index.js is left out'
 	ddb reset --drop

@@ -89,7 +89,7 @@ load bash/sync_within
 	assert_output --partial "may be swapped: the target $TO at $AWS_ENDPOINT_URL_DYNAMODB has 1 item, and the source"
 	ddb ttl "$TO" expires
 	run -1 begin --enable --overwrite
-	assert_output --partial "items of the target expire by expires"
+	assert_output --partial "the target uses attribute expires for time to live"
 	described "$FROM" '.StreamSpecification == null'
 	assert_file_not_exists state
 }
@@ -140,7 +140,7 @@ load bash/sync_within
 	run -2 again --back
 	assert_output --partial "there has been none"
 	run -2 ddb sync --state state "$FROM"
-	assert_output --partial "not the tables of state"
+	assert_output --partial "differ from those in state file state"
 	run -0 again --verify "$FROM"
 	run -2 again --status other
 	ln -s state link
@@ -164,7 +164,7 @@ load bash/sync_within
 	ddb create "$TO" --key id
 	wait "$BACKGROUND" || assert_equal $? 1
 	run -1 again --repair
-	assert_output --partial "is not the table of state"
+	assert_output --partial "is not the one recorded in state file state"
 }
 
 # bats test_tags=long
@@ -270,7 +270,7 @@ load bash/sync_within
 	run -1 again --strays
 	assert_line "$(printf 'stray\t%s\t{"id":"straggler"}' "$FROM")"
 	run -1 again --back --once
-	assert_output --partial "--back --repair discards these writes"
+	assert_output --partial "--back --repair, which discards the rest"
 	run -1 ddb get "$TO" straggler
 	ddb sync "${SIDES[@]}" "$TO=$FROM" --state state --back --repair --once
 	run -2 again --strays

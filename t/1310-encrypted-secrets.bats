@@ -223,7 +223,7 @@ dumps_no_core() { # PID
 	mv away keys
 	truncate -s 80 "$DDB_HOME/scrub/state-regions"
 	run -0 ddb-scrub run --level regions --limit-rate 1G --repair
-	assert_output --partial 'the file is damaged; everything is verified again'
+	assert_output --partial 'is damaged, so the scrub verifies everything again'
 	assert_no_output ddb-scrub findings
 	no_file_has "$DDB_HOME" MARKED 4d41524b4544
 }

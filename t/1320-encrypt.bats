@@ -266,7 +266,7 @@ has_plain() {
 	run -2 ddb encrypt drop-key "$(id_of moved)" --yes
 	assert_output --partial 'key number 2 of a key command'
 	run -1 ddb encrypt rotate
-	assert_output --partial 'have the command print it first'
+	assert_output --partial 'have the key command print the new key first'
 	: >moved
 	cluster_stop
 	cluster_start
@@ -316,7 +316,7 @@ has_plain() {
 	PAUSED=$(pid_of ddb-node c)
 	kill -STOP "$PAUSED"
 	run -1 ddb encrypt rotate
-	assert_output --partial 'is current already'
+	assert_output --partial 'is already in use, so there is no new host key'
 	ddb encrypt new-key key
 	run -3 ddb encrypt rotate --wait 1s
 	assert_output --partial 'node-c does not answer'

@@ -44,7 +44,7 @@ setup_file() {
 	refuses 2 '--empty-answer needs --url' "$T" --empty-answer failure -- cat
 	refuses 2 'is not of the form' "$T" --url 127.0.0.1:1
 	refuses 2 'no such command in PATH' "$T" -- no-such-handler
-	refuses 2 'pass each word as a separate argument, or put sh -c before it' "$T" -- 'jq .'
+	refuses 2 'pass each word as a separate argument, or use sh -c' "$T" -- 'jq .'
 	refuses 2 'need a file, and not -' "$T" --on-failure - -- cat
 	refuses 2 'that is the checkpoint' "$T" --checkpoint checkpoint --on-failure ./checkpoint -- cat
 	touch plain
@@ -279,7 +279,7 @@ setup_file() {
 	trigger_start -- cat
 	put 1
 	post UpdateTable "{\"TableName\":\"$T\",\"StreamSpecification\":{\"StreamEnabled\":false}}"
-	wait_for grep -q 'waiting for a new one' err
+	wait_for grep -q 'waiting for a new stream' err
 	ddb tail "$T" --enable --once
 	put 2
 	wait_for has_delivered 2

@@ -197,7 +197,7 @@ crash() { # HOST
 	wait_for grep -q '^host b .* routers 2$' "$TEMP/a/cluster"
 	at a node drain b
 	at b config set nodes 3
-	wait_for grep -q 'waits to change its number of nodes or routers: node b is draining' "$TEMP/b/log/ddb.log"
+	wait_for grep -q 'cannot change its number of nodes or routers yet: node b is draining' "$TEMP/b/log/ddb.log"
 	expect_death '(hostd|supervisor) exit 7'
 	at a node remove b
 	wait_for test ! -s "$TEMP/b/ddb.pid"
@@ -246,7 +246,7 @@ crash() { # HOST
 	need_release
 	TOKEN=$(with "$OLD" enrol a init)
 	run -0 enrol b join "$TOKEN" --nodes 2 --routers 2
-	assert_output --regexp 'this host waits to change .* `ddb upgrade finish`'
+	assert_output --regexp 'this host cannot change .* `ddb upgrade finish`'
 	assert_equal "$(folders b)" node-b
 	fill b
 	at a down

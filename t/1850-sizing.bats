@@ -120,9 +120,9 @@ caches_less_than() { # KB
 	refute_output --partial 'limits the automatic sizing'
 	run -0 ddb config set memory 4G
 	assert_line --partial 'sized for 1 router and 1 node'
-	assert_line --partial 'memory limits the automatic sizing; with more of it, the cores are enough for routers = 3'
+	assert_line --partial 'memory limits the automatic sizing; with more memory, the cores are enough for routers = 3'
 	run -0 ddb config set host-memory 8M
-	assert_line --partial 'may take more than the host has'
+	assert_line --partial 'may take more memory than the host has'
 	run -1 ddb doctor
 	assert_line --regexp 'ddb may use 8(.0)?M of memory.*host-memory'
 }

@@ -203,7 +203,7 @@ past_damage() {
 	assert_equal "$(items "$store" | wc -l)" "$(items "$run" | wc -l)"
 	rm "$run"
 	run -9 ddb-node --rows "$store"
-	assert_output --partial 'is missing; its rows are left out'
+	assert_output --partial 'is missing; its rows are not in the output'
 }
 
 @test "rows: the blocks after a damaged one are printed, and the command fails" {

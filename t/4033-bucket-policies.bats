@@ -56,7 +56,7 @@ bulk_puts() { # USER INPUT-PREFIX OUTPUT-PREFIX
 	run -1 ddb policy check ann s3:GetObject 'team/ann//private/*'
 	run -1 ddb policy check ann s3:PutObject other
 	run -1 ddb policy check bob s3:PutObject team
-	assert_output --partial 'a policy of user/ann names it'
+	assert_output --partial 'a policy of user/ann names the bucket'
 	run -1 ddb policy check bob s3:PutObject 'other/../team/*'
 	ddb policy check bob s3:PutObject other
 	ddb policy check bob s3:ListBucket team

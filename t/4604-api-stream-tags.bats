@@ -101,7 +101,7 @@ new_stream() {
 		      Replicas: [{Region: us-east-1, ReplicaStreamSpecification: {Tags: [{Key: b, Value: 2}]}}]
 	END
 	run -0 ddb create t.yaml --parameter Key=a --no-wait
-	refute_output --regexp 'left out|tags were not set'
+	refute_output --regexp 'left out|was not created|tags were not set'
 	assert_equal "$(ddb tag Plain --stream) $(ddb tag Global --stream) $(ddb tag Plain)" 'a=1 b=2 '
 	run -0 ddb create unresolved t.yaml --like Plain
 	assert_output --partial 'the tags of the stream are left out'

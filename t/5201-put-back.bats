@@ -104,7 +104,7 @@ hosts_down() { # HOST...
 	has_items 20 ddb
 	wait_for says 'rejoins, with new replicas, as incarnation 4' ddb events
 	says 'node c was put back from an older copy, as node' ddb events
-	grep -q 'this node was restored from an older copy.*it does not vote' "$DDB_HOME/log/node-c.log"
+	grep -q 'this node was restored from an older copy.*This node does not vote' "$DDB_HOME/log/node-c.log"
 	ls "$DDB_HOME"/node-c/lost-3-{identity,wal,store}
 	wait_for ddb status
 	run -1 says 'disk of node c' ddb events

@@ -512,7 +512,7 @@ has_log_replicas() { # TABLE
 	run -3 ddb rescue --yes
 	assert_line --partial 'music: INCOMPLETE'
 	assert_line --partial 'table music: the keys whose hashes are from'
-	assert_line --partial 'use --accept-loss to continue without them'
+	assert_line --partial 'To continue without that data, use --accept-loss'
 	files | diff before -
 	kept=$(ddb rescue --yes --accept-loss --json | jq '.tables[] | select(.whole | not) | .items')
 	[ "$kept" -lt 100 ]

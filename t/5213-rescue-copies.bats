@@ -172,7 +172,7 @@ has_count() { # N
 	rm -r "$DDB_HOME"/node-{b/wal,c}
 	hurt a 300
 	run -3 ddb rescue --yes
-	assert_output --partial 'with the stores of the nodes that were left out'
+	assert_output --partial 'also reads the stores of nodes with an incomplete log'
 	ddb rescue --yes --accept-loss --json >report
 	jq -e '(.lost | all(.until)) and .lost_logs[0].node == "b"' report
 	up

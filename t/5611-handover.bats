@@ -107,7 +107,7 @@ status_says() { # TEXT
 	printf '%s\n' '#!/bin/sh' '[ "$1" != up ] || { echo "unknown option --scrub" >&2; exit 2; }' "exec '$TEMP/two/really' \"\$@\"" >"$TEMP/two/ddb"
 	chmod +x "$TEMP/two/ddb"
 	run -2 ddb deploy "$TEMP/two"
-	assert_output --partial 'cannot replace the supervisor, so nothing was changed: unknown option --scrub'
+	assert_output --partial 'cannot take over as the supervisor, so nothing was changed: unknown option --scrub'
 	assert_equal "$(daemons)" "$before"
 	runs_from one "$(supervisor)"
 

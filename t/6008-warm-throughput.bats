@@ -54,7 +54,7 @@ has_event() { # TEXT
 	assert_output --partial 'decreasing WarmThroughput is not supported'
 	run -1 ddb warm tab --index other
 	run -1 ddb warm tab --index other --write 9000
-	assert_output --partial 'it has no global index other'
+	assert_output --partial 'has no global index other;'
 	ddb warm tab --json | jq -e '.WriteUnitsPerSecond == 12000 and .Status == "ACTIVE"'
 	ddb-archive push tab
 	ddb-archive restore tab --as copy

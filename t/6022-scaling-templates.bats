@@ -83,7 +83,7 @@ targets() { # TABLE [OPTION...]
 	END
 	cluster_start
 	run -0 ddb create renamed seed/t.yaml --no-wait
-	refute_output --partial 'left out'
+	refute_output --regexp 'left out|was not created'
 	assert_equal "$(targets renamed)" '[["write",5,50,60]]'
 	run -0 ddb create free seed/t.yaml --parameter Mode=PAY_PER_REQUEST
 	assert_output --regexp 'line 10: Writes is left out: .*PAY_PER_REQUEST'
@@ -122,7 +122,7 @@ targets() { # TABLE [OPTION...]
 	} >global.yaml
 	regions_start us-east-1,eu-west-1 --replicas 1
 	run -0 ddb create users global.yaml
-	assert_output --partial 'the replica in eu-west-1 was made without its own ReadProvisionedThroughputSettings'
+	assert_output --partial 'the replica in eu-west-1 was created without its own ReadProvisionedThroughputSettings'
 	assert_equal "$(targets users)" '[["read",2,9,70],["write",2,9,70],["write",2,9,70]]'
 	wait_for eval '[ "$(targets users --region eu-west-1)" = "[[\"write\",2,9,70],[\"write\",2,9,70]]" ]'
 }

@@ -426,7 +426,7 @@ begins_after() { # TIME
 	run -1 ddb-archive verify --repo "dir:$repo"
 	assert_output --partial 'nothing of this cluster can be restored from it'
 	run -1 ddb-archive recover --repo "dir:$repo"
-	assert_output --partial 'has no archive of another cluster'
+	assert_output --partial 'contains no lost cluster'
 	mkdir -p "$repo/$other/access"
 	touch "$repo/0" "$repo/$other/access/0000000000000001"
 	for command in list verify drill; do

@@ -63,7 +63,7 @@ is_archived() { # TABLE TIME
 	assert_line --regexp '^people +followed .* common time +planned'
 	assert_no_output ddb tables
 	run -8 ddb-archive recover --repo "dir:$TEMP/archive" --to-time now
-	assert_line --partial 'no common time later than'
+	assert_line --partial 'the latest time to which all tables can be restored is'
 	run -0 ddb-archive recover --repo "dir:$TEMP/archive" --dry-run
 	assert_line --regexp '^kept +dropped .* not needed'
 	ddb-archive recover --repo "dir:$TEMP/archive" --dropped --json >"$TEMP/list"
@@ -86,7 +86,7 @@ is_archived() { # TABLE TIME
 	ddb drop kept --yes
 	find "$TEMP/archive" -path '*/snap/*' -name '00000000*' -type f | sort | tail -n 1 | xargs rm
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --to-time "$before" kept notes people
-	assert_output --partial 'table notes is left out: this cluster already has a table of that name'
+	assert_output --partial 'table notes is not recovered: this cluster already has a table of that name'
 	assert_line --regexp '^kept +not followed .* left out'
 	assert_equal "$(ddb scan people --consistent | jq -r .id | sort | xargs)" "1 2 3 4 5"
 }

@@ -42,7 +42,7 @@ lose_cluster() {
 
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --to-time "$before"
 	assert_line --partial 'recovered 2 users, 1 role and 0 keys'
-	assert_line --partial "left out 2 keys, because recovering access keys requires the lost cluster's access.key"
+	assert_line --partial "cannot recover 2 access keys without the lost cluster's access.key"
 	assert_line --partial 'only logged the requests that its policies deny'
 	assert_equal "$(ddb role show deploy --json)" "$roles"
 	assert_equal "$(ddb policy mode)" log
@@ -59,7 +59,7 @@ lose_cluster() {
 
 	ddb key revoke "${key%%:*}"
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --no-tables --access-key "$TEMP/access.key"
-	assert_line --partial "key ${key%%:*} of user app is left out"
+	assert_line --partial "key ${key%%:*} of user app is not recovered"
 	gets UnrecognizedClientException "$key"
 }
 
@@ -93,7 +93,7 @@ lose_cluster() {
 	ddb user create app --write music
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --merge
 	assert_line --partial 'adding user web'
-	assert_line --partial 'user app is left out with its access keys: this cluster already uses that name'
+	assert_line --partial 'user app is not recovered, nor are its access keys: this cluster already uses that name'
 	assert_line --partial 'recovered 1 user, 0 roles and 1 key'
 	assert_equal "$(ddb policy mode)" enforce
 	gets UnrecognizedClientException "$key"

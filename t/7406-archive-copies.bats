@@ -91,7 +91,7 @@ column() { # FIELD
 	later_objects "$OLD/commit" | xargs rm
 	recover_copy 3 --dry-run
 	assert_regex "$stderr" 'commit [0-9]+ of its manifest is damaged or missing'
-	assert_regex "$stderr" 'the users, roles and access keys are left out'
+	assert_regex "$stderr" 'the users, roles and access keys are not recovered'
 	assert_not_equal "$(column time)" "$newest"
 
 	copy_all
@@ -102,7 +102,7 @@ column() { # FIELD
 	copy_all
 	later_objects "$OLD/access" | xargs rm
 	recover_copy 3 --dry-run
-	assert_regex "$stderr" 'so the users, roles and access keys are left out'
+	assert_regex "$stderr" 'so the users, roles and access keys are not recovered'
 	assert_equal "$(column time)" "$newest"
 
 	# One table has nothing but the newest commit.
@@ -120,7 +120,7 @@ column() { # FIELD
 	planned=$(column time)
 	recover_copy 3
 	assert_regex "$stderr" 'table west: the archive [0-9a-f]+ is incomplete'
-	assert_regex "$stderr" 'intact tables are also restored .*1 in all, 0 with a later backup.* give --apart'
+	assert_regex "$stderr" 'intact tables .1 in all, 0 with a later backup. are also restored .* again with --apart'
 	assert_equal "$(column result)" 'recovered in part,recovered in part'
 	assert_equal "$(column time) $(column source)" "$planned common time,common time"
 	assert_equal "${planned%,*}" "${planned#*,}"
@@ -207,7 +207,7 @@ last_inherited() { # TABLE
 	cp -a "$TEMP/repo/." "$TEMP/copy"
 	new_cluster c
 	recover_copy 3 --dry-run
-	assert_regex "$stderr" "recovered from an incomplete copy of $OLD, .* --cluster $OLD"
+	assert_regex "$stderr" "recovered from an incomplete copy of the archive of $OLD, .* --cluster $OLD"
 	recover_copy 0 --cluster "$OLD"
 	assert_equal "$(ids east) / $(ids west)" '1 2 / 1 2'
 }
@@ -225,7 +225,7 @@ last_inherited() { # TABLE
 	find "$(find "$TEMP/copy/$middle/t" -mindepth 1 -maxdepth 1 | sort | tail -n 1)" -type f -delete
 	new_cluster c
 	recover_copy 3
-	assert_regex "$stderr" "table west: the lost cluster has left no complete state of it, so it comes from .* $OLD"
+	assert_regex "$stderr" "table west: the lost cluster has no complete archive of it, so the table comes from .* $OLD"
 	assert_equal "$(column table) $(column result)" 'west,east recovered in part,recovered'
 	assert_equal "$(ids east) / $(ids west)" '1 2 3 / 1 2'
 }

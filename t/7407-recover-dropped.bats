@@ -59,7 +59,7 @@ first_life() {
 	earlier=$(ddb-archive recover --dropped --dry-run --json prices | jq -r 'select(.state == "dropped").as')
 	run -0 --separate-stderr ddb-archive recover --json
 	assert_equal "$(jq -r 'select(.state == "dropped") | .table, .result' <<<"$output" | xargs)" 'prices not needed private not needed'
-	assert_regex "$stderr" '2 dropped tables are only listed'
+	assert_regex "$stderr" '2 dropped tables are not recovered'
 	assert_equal "$(contents)" 'kept=1,2 prices=new young=1'
 	ddb-archive recover private "$earlier"
 	assert_equal "$(contents)" "kept=1,2 prices=new $earlier=old private=1 young=1"

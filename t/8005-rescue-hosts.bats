@@ -61,7 +61,7 @@ has_lines() { # FILE N
 }
 
 has_children() { # HOST
-	[ "$(grep -c 'made by the split of group' "$TEMP/$1/log/node-$1.log")" -ge 2 ]
+	[ "$(grep -c 'created by the split of group' "$TEMP/$1/log/node-$1.log")" -ge 2 ]
 }
 
 index_is_table() { # HOST TABLE

@@ -27,7 +27,7 @@ drop_in() { # UNIT
 	at a systemctl reload ddb
 	wait_for serves
 	run -0 at a journalctl -u ddb
-	assert_output --partial 'makes a new, empty one'
+	assert_output --partial 'creates a new, empty one'
 	refute_output --regexp '\^C|notification message|not permitted'
 	expect_death 'ddb.service SIGKILL'
 	at a systemctl kill -s KILL ddb
@@ -154,7 +154,7 @@ drop_in() { # UNIT
 	at a sh -ec 'dpkg -i /shared/next/*.deb'
 	unit_has a ddb NeedDaemonReload no
 	run -0 at a sh -c 'ddb deploy --watch 0 --home /var/lib/ddb /usr/lib/ddb/9.*'
-	assert_output --partial 'the next start of ddb.service will run different programs'
+	assert_output --partial 'the next start of ddb.service will not run the programs just deployed'
 	at a update-alternatives --auto ddb
 	run -0 ddb_at a deploy --watch 0
 	refute_output --partial 'the next start'
@@ -220,7 +220,7 @@ drop_in() { # UNIT
 @test "--service: if it is forgotten, init and doctor say so, and the manual's commands move the host" {
 	local init=(ddb init --addr 10.77.0.1 --zone a --encryption-key /etc/host.key --metrics-listen 0.0.0.0:9470)
 	run -2 at a "${init[@]}"
-	assert_output --regexp 'without --service .*no key file is made'
+	assert_output --regexp 'without --service .*no key file is created'
 	at a ddb encrypt new-key /etc/host.key
 	run -0 at a "${init[@]}"
 	assert_line --regexp 'On each: .* --metrics-listen 0.0.0.0:9470$'
