@@ -490,7 +490,7 @@ arguments_of() { # NAME
 	assert_output --partial ", 1 replica, "
 	ddb down
 	run -2 ddb up --replicas 3
-	assert_output --partial "is 1, and is fixed at the first start"
+	assert_output --partial "is 1, and this option cannot change it"
 	run -2 ddb up --replicas 2
 }
 

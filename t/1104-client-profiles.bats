@@ -41,7 +41,7 @@ user() { # [VARIABLE=VALUE...] COMMAND...
 	run -0 user ddb tables
 	assert_output ''
 	run -0 user AWS_PROFILE=prud ddb tables
-	assert_output --regexp 'there is no profile \[prud\] in .*/config or .*/credentials; the server is the cluster in '
+	assert_output --regexp 'there is no profile \[prud\] in .*/config or .*/credentials; using the local cluster in '
 	run -0 user AWS_ENDPOINT_URL="$CLOSED" AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true ddb tables
 	assert_output --partial 'AWS_ENDPOINT_URL is ignored'
 	printf '[default]\nendpoint_url = %s\n' "$CLOSED" >>"$CONFIG"

@@ -112,7 +112,7 @@ first_life() {
 	new_cluster c "$TEMP/repo"
 	run -0 ddb-archive recover
 	assert_output --partial "table idle: the lost cluster never archived it, so the table comes from the archive of cluster $OLD"
-	assert_line --regexp "table unrecovered is only in the archive of an earlier cluster.* --cluster $OLD unrecovered"
+	assert_line --regexp "table unrecovered is not recovered, because it is only in the archive of a predecessor.* --cluster $OLD unrecovered"
 	assert_equal "$(ids notes) / $(backups)" '3 4 / first second'
 	run -0 ddb call ListBackups "{\"ExclusiveStartBackupArn\":\"$ARN\"}"
 	assert_equal "$(jq -r '.BackupSummaries[].BackupArn' <<<"$output")" "$second"

@@ -66,7 +66,7 @@ ids_at() { # HOST
 
 @test "regions: plain HTTP between them stays on loopback" {
 	run -2 typed a 'ddb up -d --regions us-east-1,eu-west-1 --listen 10.77.0.1:8000'
-	assert_output --partial 'give 0.0.0.0 instead of 10.77.0.1'
+	assert_output --partial 'give 0.0.0.0, not 10.77.0.1'
 	typed a 'ddb up -d --regions us-east-1,eu-west-1 --replicas 1 --listen 0.0.0.0:8000'
 	typed a 'ddb --region eu-west-1 region list --json' | jq -e '.reachable and .urls == ["http://127.0.0.1:8000"]'
 	run -2 typed a 'ddb region add ap-south-1 http://10.77.0.2:8000'

@@ -39,7 +39,7 @@ fails_with() { # HOST PATTERN
 	wait_for fails_with c 'differ in their root keys; .ddb key adopt'
 	at b metrics | grep 'ddb_autoadmin_troubles.*kind="settings"} 3'
 	run -1 at c key create --root
-	assert_output --partial 'some would be lost'
+	assert_output --partial 'would lose some keys'
 
 	at b key adopt
 	grep MORE c/credentials

@@ -188,8 +188,8 @@ void sync_files_add_key(struct sync_files *f, struct sync_state *state, const st
 	}
 	state->journal.incomplete |= f->unwritten.over;
 	if (state->journal.incomplete)
-		log_warn("too many items of the target are waiting to be compared, so a cut-over will verify "
-		         "everything; stop other writers of the target, and run --repair");
+		log_warn("too many changed items of the target are unchecked, so a cut-over will have to compare all "
+		         "items; stop any other writers of the target, and run --repair");
 }
 
 /* The old state counts on the old lines, so it must be replaced first. */

@@ -241,7 +241,7 @@ static int check_goal(const struct sync *s)
 {
 	if (s->goal_ms == 0 || is_endless(s) || clock_ms() < s->busy_ms + GOAL_MS + s->o.timeout_ms)
 		return 0;
-	log_err("timed out: the streams return no more changes, but sync has not reached their end; try again");
+	log_err("timed out before the source's streams were read to their end; changes may remain, so try again");
 	return DDB_EXIT_UNAVAILABLE;
 }
 

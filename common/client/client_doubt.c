@@ -36,7 +36,7 @@ static char *doubt_home(const struct client_doubt *d)
 		                "give --home if you mean that, or --endpoint %s for AWS",
 		                profile, d->home, d->profile_signs ? "" : ", and the profile's key is not used", aws);
 	else if (!d->profile_signs) /* else the search for its key says so */
-		log_warn("%s; the server is the cluster in %s", missing, d->home);
+		log_warn("%s; using the local cluster in %s", missing, d->home);
 	/* That the cluster takes the key of a profile with a region proves nothing: it may have imported one of AWS. */
 	if (doubt != NULL && (!d->profile_signs || region != NULL || takes_any_key(d->home))) {
 		log_warn("%s", doubt);

@@ -56,7 +56,7 @@ static bool check_table(const char *table)
 	else if (strcspn(table, "*?") < name.n)
 		log_err("\"%s\": the only wildcard is a * at the end; use --policy for other patterns", table);
 	else
-		log_err("\"%s\" is not the name of a table: %d to %d letters, digits and _-. or a prefix with *", table,
+		log_err("\"%s\" is not the name of a table; use %d to %d letters, digits and . - _, or PREFIX*", table,
 		        TABLE_NAME_MIN, TABLE_NAME_MAX);
 	return false;
 }

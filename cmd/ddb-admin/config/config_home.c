@@ -80,8 +80,7 @@ static bool check_home(const struct endpoint *at, uint64_t routers, const char *
 	char *last = c != NULL && routers > 1 ? siblings_addr(home, c, SIBLINGS_ROUTERS, (unsigned)routers) : NULL;
 
 	if (home_has_regions(first) && !endpoint_is_loopback(endpoint_local(at->host)))
-		buf_fmt(why,
-		        "listen: the regions of a home reach each other over loopback, so give 0.0.0.0 instead of %s",
+		buf_fmt(why, "listen: this home has several regions, which also need 127.0.0.1; give 0.0.0.0, not %s",
 		        at->host);
 	else if (c != NULL && routers > 1 && c->hosts_n == 0 && last == NULL)
 		buf_str(why, "routers: the cluster file has too few routers on this host; see ddb-cluster(5)");

@@ -120,8 +120,8 @@ static int plan(struct config_edit *e, void *arg)
 	int code;
 
 	if (!kept && !c->adopt && config_hosts_differ(e->rpc, e->cluster, SETTINGS_PART_ROOT_KEYS)) {
-		log_err("the hosts have different root keys, and some would be lost; first run `ddb key adopt` on a "
-		        "host that has the right ones");
+		log_err("the hosts have different root keys, so this change would lose some keys; first run `ddb key "
+		        "adopt` on the host whose keys all hosts should use");
 		return DDB_EXIT_NEGATIVE;
 	}
 	code = read_keys(e, !kept || c->adopt, &keys);

@@ -203,8 +203,8 @@ static int finish_start(struct job *j)
 	if (code == 0 && !encrypts)
 		code = j->source.keys.n > 0 ? take_key(j) : DDB_EXIT_USAGE;
 	if (code == 0 && encrypt_switch_set(&j->running.v[0]) != 0)
-		log_warn("this host uses encryption, but the cluster may not require it yet; run `ddb encrypt on` "
-		         "later");
+		log_warn("this host uses encryption, but making it mandatory for all hosts has failed; run `ddb "
+		         "encrypt on` again");
 	return code;
 }
 

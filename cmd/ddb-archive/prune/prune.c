@@ -234,8 +234,8 @@ static int report_leftovers(const struct prune *p, struct archive *a)
 	int code = 0;
 
 	if (repo_kept(a->repo, &why) > 0)
-		log_warn("prune: the bucket keeps the versions of deleted objects (%s); allow the S3 access key "
-		         "s3:ListBucketVersions and s3:DeleteObjectVersion, or let a lifecycle rule expire them",
+		log_warn("prune: the bucket keeps the versions of deleted objects (%s); expire those with a lifecycle "
+		         "rule, or grant ddb s3:ListBucketVersions and s3:DeleteObjectVersion",
 		         why);
 	buf_fmt(&what, "%" PRIu64 " objects with ", p->erase.stayed);
 	report_bytes(&what, p->erase.stayed_bytes);

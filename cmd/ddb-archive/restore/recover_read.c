@@ -301,8 +301,8 @@ static void take_table(const struct sources *all, const struct source *f, struct
 		x->is_taken = true;
 		x->coverage.dropped = head->coverage.dropped;
 	} else if (head->coverage.dropped == 0 && all->p->names_n == 0) {
-		log_warn("table %s is only in the archive of an earlier cluster, and nothing shows that the lost "
-		         "cluster had it; to recover it, repeat this command with --cluster %s %s",
+		log_warn("table %s is not recovered, because it is only in the archive of a predecessor of the lost "
+		         "cluster; to recover it, repeat this command with --cluster %s %s",
 		         x->name, f->link.id, x->name);
 	}
 }

@@ -392,8 +392,8 @@ int up_home_prepare(struct up *u)
 	if (code == 0)
 		code = add_gac(u);
 	if (code == 0 && u->replicas != 0 && (cluster_replicas(&u->cluster) == 3) != (u->replicas == 3)) {
-		log_err("--replicas %u: the number of replicas in %s is %s, and is fixed at the first start; omit the "
-		        "option.  The number grows to 3 once three zones have a node (`ddb node add`)",
+		log_err("--replicas %u: the number of replicas in %s is %s, and this option cannot change it; omit the "
+		        "option.  A cluster has 3 replicas once three zones have a node (`ddb node add`)",
 		        (unsigned)u->replicas, u->home,
 		        u->replicas == 1                     ? "3"
 		        : cluster_replicas(&u->cluster) == 1 ? "1"

@@ -93,7 +93,7 @@ int up_regions_admit(const struct up *u)
 	int code = DDB_EXIT_USAGE, rc;
 
 	if (!endpoint_is_loopback(host)) {
-		log_err("--listen: the regions of a home reach each other over loopback, so give 0.0.0.0 instead of %s",
+		log_err("--listen: this home has several regions, which also need 127.0.0.1; give 0.0.0.0, not %s",
 		        host);
 		return code;
 	}
