@@ -68,7 +68,7 @@ static void put_help(const struct opt_usage *usage, struct buf *out)
 		return;
 	buf_str(out, "\nAny other COMMAND runs the program ddb-COMMAND.  `ddb archive` manages the archive, and\n"
 	             "recovers a lost cluster from it.  `ddb scrub` verifies the stored data.  `ddb trigger` calls\n"
-	             "a function with the changes of a table.\n");
+	             "a function with the changes of a table.  `man ddb` ends with a list of the guides.\n");
 }
 
 /* The list is made anew, so that a ddb which another one has started takes these variables for mere variables. */
