@@ -44,6 +44,7 @@ has_started() { # NAME TIMES
 
 # In front, as another process; FRONT is its pid.
 up_in_front() {
+	rm -f "$TEMP/out"
 	# Background jobs of a script ignore SIGINT unless they get it back.
 	python3 -c 'import os, signal, sys; signal.signal(signal.SIGINT, signal.SIG_DFL); os.execvp(sys.argv[1], sys.argv[1:])' \
 		ddb up --port 0 >"$TEMP/out" 2>"$TEMP/err" 3>&- &

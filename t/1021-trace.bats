@@ -9,6 +9,7 @@ teardown() {
 }
 
 begin() { # [OPTION...]
+	rm -f "$TEMP/trace.log"
 	ddb trace "$@" >"$TEMP/trace" 2>"$TEMP/trace.log" 3>&- &
 	TRACER=$!
 	wait_for grep -q tracing "$TEMP/trace.log"

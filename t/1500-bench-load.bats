@@ -13,6 +13,7 @@ teardown() {
 # fake MODE: sets ENDPOINT.
 fake() {
 	local out=$BATS_TEST_TMPDIR/fake
+	rm -f "$out"
 	"$DDB_ROOT/t/bench/fake-server" "$1" >"$out" 2>&1 3>&- &
 	FAKE=$!
 	wait_for grep -q . "$out"

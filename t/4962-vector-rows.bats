@@ -26,6 +26,7 @@ agrees() {
 }
 
 begin_writes() { # TABLE
+	rm -f "$TEMP/written"
 	node "$DDB_ROOT/t/tools/vector_rows.mjs" write "$1" >"$TEMP/written" 2>&1 3>&- &
 	WRITER=$!
 	wait_for grep -qx writing "$TEMP/written"

@@ -10,6 +10,7 @@ teardown() {
 
 # load_begin TABLE [OPTION...]: sets LOAD.
 load_begin() {
+	rm -f "$TEMP/load"
 	node "$DDB_ROOT/t/tools/splits.mjs" "$@" >"$TEMP/load" 2>&1 3>&- &
 	LOAD=$!
 	wait_for grep -qx loaded "$TEMP/load"

@@ -19,9 +19,9 @@ begin() {
 # One more router, as on another host.  Sets OTHER to its port.
 other_router() { # OPTION...
 	OTHER=$(held_port)
-	ddb-router --home "$DDB_HOME" --listen "127.0.0.1:$OTHER" --port-file "$TEMP/port" --number 2 "$@" 2>"$TEMP/router.log" 3>&- &
+	ddb-router --home "$DDB_HOME" --listen "127.0.0.1:$OTHER" --port-file "$TEMP/port" --number 2 "$@" 2>"$TEMP/router-$OTHER.log" 3>&- &
 	OURS+=($!)
-	wait_for grep -q 'serving at' "$TEMP/router.log"
+	wait_for grep -q 'serving at' "$TEMP/router-$OTHER.log"
 }
 
 lookups() {

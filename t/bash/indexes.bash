@@ -9,6 +9,7 @@ indexes() {
 
 # writing TABLE [OPTION...]: random writes until `written`.  Sets WRITER.
 writing() {
+	rm -f "$BATS_TEST_TMPDIR/written"
 	# Not by way of a function: it is the process itself that is told to end.
 	node "$DDB_ROOT/t/tools/indexes.mjs" write "$@" >"$BATS_TEST_TMPDIR/written" 3>&- &
 	WRITER=$!

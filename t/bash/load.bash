@@ -24,6 +24,7 @@ teardown() {
 
 # Until load_end.  What it finds wrong is printed there.
 load_begin() { # [OPTION...]
+	rm -f "$TEMP/load.out"
 	mkfifo "$TEMP/in"
 	"$DDB_ROOT/build/rel/t/kill/kill" --attach "$DDB_HOME" --rate 300 --connections 24 --floor 5 --seed "$SEED" \
 		--history "$TEMP/hist" "$@" <"$TEMP/in" >"$TEMP/load.out" 2>&1 3>&- &

@@ -72,6 +72,7 @@ site_dies() { # HOST
 
 # Start a program of t/sites on host d.  Its output is in $TEMP/client.
 client_start() { # PROGRAM ARGUMENT...
+	rm -f "$TEMP/client"
 	nsenter -n -t "$(<"$TEMP/pids/d")" node "$DDB_ROOT/t/sites/$1" "${@:2}" >"$TEMP/client" 2>&1 3>&- &
 	echo $! >"$TEMP/pids/d.client"
 	wait_for test -s "$TEMP/client"

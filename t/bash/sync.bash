@@ -38,6 +38,7 @@ dynoxide_start() {
 	local program port
 	need_installed program tools/dynoxide
 	port=$(held_port)
+	rm -f dynoxide.err
 	"$program" --host 127.0.0.1 --port "$port" >dynoxide.err 2>&1 3>&- &
 	PIDS+=($!)
 	wait_for grep -q listening dynoxide.err
