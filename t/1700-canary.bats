@@ -47,7 +47,7 @@ status_is() { # JQ-CONDITION
 	kill -CONT "$router"
 	wait_for test -s "$TEMP/alarms"
 	assert_equal "$(sed -n 1p "$TEMP/alarms" | cut -d '(' -f 1)" 'ddb paris: requests fail; `ddb status` says what is down '
-	assert_equal "$(sed -n 2p "$TEMP/alarms" | jq -r '.state, .last' | sed 's/^[a-z]*: //')" $'unavailable\nno answer in time'
+	assert_equal "$(sed -n 2p "$TEMP/alarms" | jq -r '.state, .last' | sed 's/^[a-z]*: //')" $'unavailable\nno response in time'
 
 	kill "$CANARY_PID"
 	wait "$CANARY_PID"

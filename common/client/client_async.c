@@ -345,7 +345,7 @@ static const char *check_progress(struct request *q, uint64_t now_ms)
 		q->moved_ms = now_ms;
 	}
 	if (now_ms >= q->moved_ms + q->r.timeout_ms || (!at->sent && now_ms >= at->start_ms + CLIENT_ASYNC_CONNECT_MS))
-		return at->sent ? "no answer in time" : "no connection in time";
+		return at->sent ? "no response in time" : "no connection in time";
 	return NULL;
 }
 

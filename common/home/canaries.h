@@ -3,7 +3,7 @@
  * Each canary rewrites HOME/run/canary-ZONE every second:
  *
  * 	1798041600 1200 3 0
- * 	get: no answer in time
+ * 	get: no response in time
  *
  * The first line has seconds since 1970, and the requests sent, failed, and answered wrongly.  The second has the last
  * error.

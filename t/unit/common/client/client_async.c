@@ -347,7 +347,7 @@ TEST(the_timeout_counts_from_the_last_progress)
 		while (clock_ms() < last_ms + 100)
 			uv_run(&loop, UV_RUN_ONCE);
 	}
-	CHECK(await() == CLIENT_HTTP_LOST && strstr(t.why, "no answer in time") != NULL);
+	CHECK(await() == CLIENT_HTTP_LOST && strstr(t.why, "no response in time") != NULL);
 	CHECK(clock_ms() >= last_ms + 500);
 	end(&e);
 	close(fd);
