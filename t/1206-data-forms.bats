@@ -76,7 +76,7 @@ is_seen() { # N
 	answers "200 $TABLE"
 	printf 'PK\003\004xxxxxxxxxxxxxxxx' >book.xlsx
 	run -9 ddb load t book.xlsx
-	assert_output --partial 'book.xlsx: near line 1: an Excel workbook'
+	assert_output --partial 'book.xlsx: near line 1: this is an Excel workbook'
 	answers "200 $TABLE"
 	run -2 ddb load t <<<$'name\nZoë\nBob'
 	assert_output --partial 'standard input: line 1: neither JSON nor a header row with the primary key of t, id (S)'

@@ -341,7 +341,7 @@ service() { # DIRECTORY
 	run -0 ddb create migrations
 	assert_line --partial "parts: the table's items in migrations/b.json are not loaded"
 	assert_line --partial 'an item of Seeds is not an object, so it is left out'
-	assert_line --partial 'migrations/index.js is left out'
+	assert_line --partial 'migrations/index.js is skipped'
 	ddb reset --drop
 	run -10 ddb load --all migrations
 	assert_line --regexp '^ddb: parts: migrations/b.json: line [0-9]+: no key attribute'
